@@ -609,6 +609,39 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelaySandboxImpaired"}', value: 1 }
+  - name: JudgeRelayTokenExpiring
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_client_tokens{state="expiring"}', values: '1x40' }
+      - { series: 'judge_relay_client_tokens{state="expired"}', values: '0x40' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayTokenExpiring"}', value: 1 }
+  - name: JudgeRelayTokenExpired
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_client_tokens{state="expiring"}', values: '1x33 0x6' }
+      - { series: 'judge_relay_client_tokens{state="expired"}', values: '0x33 1x6' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayTokenExpired"}', value: 1 }
+  - name: a drill's token, a revoked token and unknown tokens raise no alert
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_client_tokens{state="expiring"}', values: '0x20 1x20' }
+      - { series: 'judge_relay_client_tokens{state="expired"}', values: '1x30 0x10' }
+      - { series: 'judge_relay_token_refusals_total{reason="invalid"}', values: '0+100x40' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples: []
   - name: JudgeRelayWebhookParked
     interval: 1m
     input_series:

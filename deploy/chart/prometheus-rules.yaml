@@ -424,6 +424,22 @@ groups:
             GET /v1/status says what answers there instead. If verdicts still arrive, only this pod cannot reach BASE_URL; otherwise no verdict will
             come until BASE_URL leads to the service.
 
+      - alert: JudgeRelayTokenExpiring
+        expr: max(judge_relay_client_tokens{state="expiring"}) > 0
+        # A drill uses a short-lived token, and revokes it at its end.
+        for: 30m
+        labels: { severity: ticket }
+        annotations:
+          summary: A client's token that is in use expires within 14 days
+          action: Extend or replace it. "judge-relay status" names the token and has the commands.
+
+      - alert: JudgeRelayTokenExpired
+        expr: max(judge_relay_client_tokens{state="expired"}) > 0
+        labels: { severity: page }
+        annotations:
+          summary: A client's requests are refused because its token has expired
+          action: Extend or replace it, or revoke it if it is no longer needed. "judge-relay status" names the token and has the commands.
+
       - alert: JudgeRelayWebhookFailing
         expr: max by (tenant, name) (judge_relay_webhook_endpoint_state{state="failing"}) > 0
         for: 5m

@@ -31,7 +31,7 @@ use self::programs::Language;
 pub(crate) use self::report::InstallationReport;
 
 /// The user of all submissions, and the beginning of the names of the tokens.
-const NAME: &str = "installation-drill";
+const NAME: &str = judge_relay_store::operator::tokens::DRILL_NAME;
 /// The token of a drill that was killed stops working after this. It is longer than the longest drill.
 const TOKEN_LIFETIME: TimeDelta = TimeDelta::hours(24);
 /// For each of the two steps of the clean-up. Together they fit into the 30 s that a pod has after SIGTERM.

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use actix_web::http::header::AUTHORIZATION;
 use actix_web::{HttpMessage, HttpRequest};
+use judge_relay_base::telemetry::METRICS;
 use judge_relay_operations::common::redaction::{Clearance, Redact};
 use judge_relay_operations::operator::tokens::{ENVIRONMENT_ADMIN, Role};
 use judge_relay_protocol::token::hash_of;
@@ -123,7 +124,12 @@ pub(super) fn tenant_asked_for(request: &HttpRequest) -> Result<Option<String>, 
 }
 
 async fn authenticate(api: &Api, request: &HttpRequest) -> Result<Caller, ApiError> {
-    holder(api, bearer(request).ok_or(ApiError::Unauthenticated)?).await
+    holder(api, bearer(request).ok_or_else(|| counted_refusal("missing"))?).await
+}
+
+fn counted_refusal(reason: &str) -> ApiError {
+    METRICS.token_refusals_total.with_label_values(&[reason]).inc();
+    ApiError::Unauthenticated
 }
 
 /// Looks up the owner of a token.
@@ -148,7 +154,7 @@ pub async fn holder(api: &Api, token: &str) -> Result<Caller, ApiError> {
             found
         }
     };
-    found.ok_or(ApiError::Unauthenticated)
+    found.ok_or_else(|| counted_refusal("invalid"))
 }
 
 fn caller_of(row: Token) -> Result<Caller, ApiError> {

@@ -17,6 +17,7 @@ use judge_relay_store::Pool;
 use judge_relay_store::delivery::controller::status::{self, ControllerStatus};
 use judge_relay_store::delivery::instances::actors;
 use judge_relay_store::delivery::lanes::{self, LaneReport};
+use judge_relay_store::operator::tokens;
 use judge_relay_store::recovery::reconciliation::{self, ReconciliationCounts};
 use judge_relay_store::reports::open_transactions::OpenTransactions;
 use judge_relay_store::reports::{gauges, stalls};
@@ -106,6 +107,7 @@ fn clear_tables(metrics: &Metrics) {
         &metrics.outbox_pending,
         &metrics.attempts_live,
         &metrics.webhook_endpoint_state,
+        &metrics.client_tokens,
         &metrics.dead_letters_open,
         &metrics.submissions_open,
         &metrics.ledger,
@@ -141,6 +143,7 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let mut reading = Reading { metrics, source: "tables", clear: clear_tables, is_shown: false };
     let backlog = gauges::backlog(&engine.pool).await?;
     let webhooks = judge_relay_store::events::webhooks::endpoints::list(&engine.pool, None).await?;
+    let expiring = tokens::expiring(&engine.pool, None).await?;
     let reconciliation = reconciliation::read(&engine.pool).await?;
     let counts = gauges::counts(&engine.pool).await?;
     let controller = status::read(&engine.pool).await?;
@@ -155,6 +158,10 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     for endpoint in &webhooks {
         let state = if endpoint.is_disabled_by_hand() { "manual" } else { endpoint.state.as_str() };
         metrics.webhook_endpoint_state.with_label_values(&[&*endpoint.tenant, &endpoint.name, state]).set(1);
+    }
+    for (state, is_refused) in [("expiring", false), ("expired", true)] {
+        let count = expiring.iter().filter(|token| token.is_refused == is_refused).count();
+        metrics.client_tokens.with_label_values(&[state]).set(i64::try_from(count).unwrap_or(i64::MAX));
     }
     for (kind, label, value) in &counts {
         match kind.as_str() {

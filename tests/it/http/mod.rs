@@ -34,6 +34,7 @@ mod short_form;
 mod statistics;
 mod submission_pages;
 mod tenants;
+mod token_expiry;
 mod tokens;
 
 use std::time::Duration;

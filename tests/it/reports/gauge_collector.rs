@@ -268,9 +268,20 @@ async fn only_work_that_could_start_wants_slots() {
         ("update lanes set in_flight_cap = 3", 3),
         ("update lanes set paused = true", 1),
         ("update lanes set paused = false, in_flight_cap = null", 4),
-        ("update outbox_events set cause = 'retry', available_at = now() + '1 hour' where published_at is null", 1),
+        ("update outbox_events set cause = 'door', available_at = now() + '1 hour' where published_at is null", 1),
     ] {
         relay.database.execute(change).await;
         assert_eq!(lines(&collected(relay).await, "slots_wanted"), [format!("slots_wanted {wanted}")], "{change}");
     }
+}
+
+#[actix::test]
+async fn expiring_tokens_are_counted_without_names() {
+    let relay = &TestApp::builder().by_hand().await;
+    let tokens = "insert into api_tokens (token_hash, name, tenant, role, expires_at, last_used_at)
+                  select sha256(name::bytea), name, name, 'client', now() + days * interval '1 day', now()
+                  from (values ('a', -1), ('b', 1), ('c', 2), ('d', 99), ('installation-drill-1', 1)) as token (name, days)";
+    relay.database.execute(tokens).await;
+    let expected = [r#"client_tokens{state="expired"} 1"#, r#"client_tokens{state="expiring"} 2"#];
+    assert_eq!(lines(&collected(relay).await, "client_tokens"), expected);
 }

@@ -154,12 +154,13 @@ impl SharedReads {
 
 async fn find_tokens(pool: &Pool, hashes: &[[u8; 32]], limit: Duration) -> StoreResult<Vec<Option<Token>>> {
     let mut found = within(limit, tokens::find(pool, hashes)).await?;
-    let valid: Vec<Vec<u8>> = found.keys().cloned().collect();
+    let used: Vec<Vec<u8>> =
+        found.iter().filter(|(_, token)| token.should_note_use).map(|(hash, _)| hash.clone()).collect();
     // The callers wait for this write, and so do those in the queue. So it gets less time.
-    if !valid.is_empty()
-        && let Err(error) = within(limit / 2, tokens::note_use(pool, &valid)).await
+    if !used.is_empty()
+        && let Err(error) = within(limit / 2, tokens::note_use(pool, &used)).await
     {
         log::debug!("cannot record the last use of tokens: {error}");
     }
-    Ok(hashes.iter().map(|hash| found.remove(&hash[..])).collect())
+    Ok(hashes.iter().map(|hash| found.remove(&hash[..]).filter(|token| !token.has_expired())).collect())
 }

@@ -91,6 +91,10 @@ metrics! {
     outbox_quarantined_total: IntCounter,
     /// Failures to publish, by cause.
     outbox_errors_total: IntCounterVec ["cause"],
+    /// Requests refused because their token is `missing` or `invalid`: unknown, revoked or expired.
+    token_refusals_total: IntCounterVec ["reason"],
+    /// Clients' tokens in use that are `expiring` within 14 days, or `expired` and still sent.
+    client_tokens: IntGaugeVec ["state"],
     /// Webhook requests, by outcome.
     webhook_requests_total: IntCounterVec ["outcome"],
     /// 1 for the state of each webhook endpoint.
@@ -318,6 +322,9 @@ impl Metrics {
             self.http_limited_total.with_label_values(&[limit]);
         }
         self.webhook_requests_total.with_label_values(&["parked"]);
+        for reason in ["missing", "invalid"] {
+            self.token_refusals_total.with_label_values(&[reason]);
+        }
         for disposition in ["future", "unknown"] {
             self.results_total.with_label_values(&[disposition]);
         }

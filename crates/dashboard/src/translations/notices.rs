@@ -228,5 +228,13 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
             "Webhook 端点 {} 已落后 {}。",
             "请查看其投递的最近错误。事件在 `JUDGE_RELAY_KEEP_EVENTS_DAYS` 之后即使未投递也会被删除。",
         ],
+        TokenExpiring => [
+            "客户端令牌 {} 正在使用，将于 {} 过期",
+            "届时其请求将被拒绝。请用 {} 延长有效期，或为客户端换用另一名称的令牌后运行 {}。",
+        ],
+        TokenExpired => [
+            "客户端令牌 {} 已于 {} 过期，其请求被拒绝；{}前仍有请求",
+            "请用 {} 延长有效期，或为客户端换用新令牌。如不再需要，请运行 {}。",
+        ],
     }
 }

@@ -64,5 +64,6 @@ labels! {
     ShowAllNotices "Show all notices" "显示全部提醒"
     AskAnOperator "Your token can only read. Ask an operator." "您的令牌只能查看。请联系操作员。"
     AskAboutLanes "Your token cannot change lanes. Ask an operator who has shared controls." "您的令牌不能更改通道。请联系拥有共享控制权的操作员。"
+    AskAboutTokens "Your token cannot manage tokens. Ask an administrator." "您的令牌不能管理令牌。请联系管理员。"
     AskAboutWebhooks "Your token cannot open the page Webhooks. Ask an administrator, or whoever runs the receiver." "您的令牌不能打开 Webhook 页面。请联系管理员或接收方的维护者。"
 }

@@ -44,6 +44,7 @@ fn whom_to_ask(context: &PageContext, advice: Text) -> Option<L> {
         Text::Advice(C::WebhookFailing | C::WebhookDisabled | C::WebhookPaused | C::WebhookParked | C::ConsumerLag) => {
             (Permission::ManageTokens, L::AskAboutWebhooks)
         }
+        Text::Advice(C::TokenExpiring | C::TokenExpired) => (Permission::ManageTokens, L::AskAboutTokens),
         Text::Advice(C::LanePaused | C::BacklogOld)
         | Text::StatusText(T::CapAdvice | T::SlotsAdvice | T::TransfersAdvice | T::StuckBacklogAdvice) => {
             (Permission::SharedControls, L::AskAboutLanes)

@@ -80,6 +80,8 @@ named_enum! {
         WebhookPaused = "webhook_paused",
         WebhookParked = "webhook_parked",
         ConsumerLag = "consumer_lag",
+        TokenExpiring = "token_expiring",
+        TokenExpired = "token_expired",
     }
 }
 
@@ -202,6 +204,9 @@ impl NoticeCode {
             WebhookPaused => note(Few, &[ConsumerLag]),
             WebhookParked => note(Few, &[]),
             ConsumerLag => note(Nobody, &[]),
+            // Clients' tokens
+            TokenExpiring => note(Nobody, &[]),
+            TokenExpired => urgent(Everyone, &[]),
         }
     }
 

@@ -328,6 +328,15 @@ impl NoticeCode {
                 "Check the last error of its deliveries. Events are deleted after JUDGE_RELAY_KEEP_EVENTS_DAYS, even \
                  if undelivered.",
             ],
+            TokenExpiring => [
+                "The client token {} is in use and expires at {}",
+                "Its requests will then be refused. Extend it with {}, or give the client a token with another name \
+                 and then run {}.",
+            ],
+            TokenExpired => [
+                "The client token {} expired at {}, so its requests are refused; one came {} ago",
+                "Extend it with {}, or give the client a new token. If it is no longer needed, run {}.",
+            ],
         }
     }
 }

@@ -14,6 +14,7 @@ mod stalls;
 mod storage;
 mod stores;
 mod texts;
+mod tokens;
 mod webhooks;
 
 use chrono::{DateTime, Utc};
@@ -32,6 +33,7 @@ use judge_relay_store::events::webhooks::endpoints::{self, WebhookEndpoint};
 use judge_relay_store::operator::dead_letters::{self, DeadLetterFilter, Group, TenantScope};
 use judge_relay_store::operator::rejudge_batches::cancelled::{self, CancelledRejudges};
 use judge_relay_store::operator::rejudge_batches::undecided::{self, Undecided};
+use judge_relay_store::operator::tokens::{self as stored_tokens, ExpiringToken};
 use judge_relay_store::reports::stalls::{self as stored_stalls, Stalls};
 use judge_relay_store::{Pool, StoreResult, cutover};
 use serde::Serialize;
@@ -73,6 +75,8 @@ pub struct Facts {
     pub quarantined: i64,
     #[serde(skip)]
     webhooks: Vec<WebhookEndpoint>,
+    #[serde(skip)]
+    tokens: Vec<ExpiringToken>,
     #[serde(skip)]
     comparisons: Vec<Undecided>,
     #[serde(skip)]
@@ -122,6 +126,7 @@ impl Facts {
             now: clock::now(pool).await?,
             tenant: whose.tenant.to_owned(),
             webhooks: endpoints::list(pool, Some(whose.tenant)).await?,
+            tokens: stored_tokens::expiring(pool, Some(whose.tenant)).await?,
             comparisons: undecided::list(pool, whose.tenant).await?,
             cancelled_rejudges: cancelled::list(pool, whose.tenant, None).await?,
             live_from: cutover::rule(pool, whose.tenant).await?.live_from,
@@ -161,6 +166,7 @@ impl Facts {
             found.push(Notice::new(C::GaugesMissing, []).on("actors"));
         }
         found.extend(self.webhooks.iter().flat_map(webhooks::problems));
+        found.extend(self.tokens.iter().map(|token| tokens::problem(token, self.now)));
         if let Some(from) = self.live_from.filter(|from| *from > self.now) {
             found.push(Notice::new(C::CutoverInFuture, [Argument::Time(from)]).on("cutover"));
         }

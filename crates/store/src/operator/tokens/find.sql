@@ -1,4 +1,4 @@
--- Returns the valid tokens among these hashes: each hash with JSON for `Token`.
+-- Returns the unrevoked tokens among these hashes, also expired ones: each hash with JSON for `Token`.
 --
 -- `hashes`: SHA-256 hashes
 
@@ -8,4 +8,3 @@ select
 from api_tokens
 where token_hash = any({hashes})
     and revoked_at is null
-    and (expires_at is null or expires_at > clock_timestamp())

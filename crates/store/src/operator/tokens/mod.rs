@@ -50,24 +50,33 @@ json_row! {
         /// The time until then, by the database's clock.
         #[serde(skip_serializing)]
         pub seconds_left: Option<f64>,
+        /// Whether a request with it should lead to [`note_use`] now.
+        #[serde(skip_serializing)]
+        pub should_note_use: bool,
     }
 }
 
-/// The tokens with these hashes that are neither revoked nor expired.
+impl Token {
+    /// Whether it had expired when it was read.
+    pub fn has_expired(&self) -> bool {
+        self.seconds_left.is_some_and(|left| left <= 0.0)
+    }
+}
+
+/// The tokens with these hashes that are not revoked. The caller must refuse those that [have expired](Token::has_expired).
 pub async fn find(pool: &Pool, hashes: &[[u8; 32]]) -> StoreResult<HashMap<Vec<u8>, Token>> {
     let statement = sql_file!("find.sql", hashes = column(hashes, |hash| &hash[..]), token = sql_file!("token.sql"));
     let rows: Vec<(Vec<u8>, String)> = statement.load(&mut pool.get().await?).await?;
     rows.into_iter().map(|(hash, text)| Ok((hash, decoded(&text)?))).collect()
 }
 
-/// Notes that these tokens were used, once a minute at most. It waits for no lock.
+/// Notes that these tokens were used. It waits for no lock.
 pub async fn note_use(pool: &Pool, hashes: &[Vec<u8>]) -> StoreResult<()> {
     let statement = sql!(
         "update api_tokens set last_used_at = clock_timestamp()
          where token_hash = any(array(
              select token_hash from api_tokens
              where token_hash = any({hashes})
-                 and (last_used_at is null or last_used_at < clock_timestamp() - interval '1 minute')
              for update skip locked))",
         hashes = column(hashes, |hash| &hash[..])
     );
@@ -88,7 +97,7 @@ json_row! {
         pub role: OrUnknown<Role>,
         /// When it was created.
         pub created_at: DateTime<Utc>,
-        /// When it was last used, to the minute; null: never.
+        /// When it was last used, to the minute; null: never. For a client, a request after the expiry counts too.
         pub last_used_at: Option<DateTime<Utc>>,
         /// Whether a newer token has the same name, so that this one is due to be revoked.
         pub is_replaced: bool,
@@ -110,6 +119,28 @@ pub async fn list(pool: &Pool, tenant: &str) -> StoreResult<Vec<TokenReport>> {
         tenant
     );
     let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
+    rows.iter().map(|text| decoded(text)).collect()
+}
+
+json_row! {
+    /// A client's token that is in use, and expires soon or has expired.
+    #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+    pub struct ExpiringToken {
+        pub name: String,
+        pub tenant: String,
+        pub expires_at: DateTime<Utc>,
+        pub last_used_at: DateTime<Utc>,
+        /// It has expired, and its client still sends it.
+        pub is_refused: bool,
+    }
+}
+
+/// The beginning of the names of the installation drill's tokens. They are meant to expire soon.
+pub const DRILL_NAME: &str = "installation-drill";
+
+/// The expiring tokens of a tenant, or of all tenants.
+pub async fn expiring(pool: &Pool, tenant: Option<&str>) -> StoreResult<Vec<ExpiringToken>> {
+    let rows: Vec<String> = sql_file!("expiring.sql", tenant, drill = DRILL_NAME).load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
@@ -213,7 +244,7 @@ fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: TokenChange<'_
     }
     Some(TokenRefusal::Conflict(match change {
         TokenChange::Rotate(_) if has_two => "two live tokens have this name already; revoke the older one first",
-        TokenChange::Rotate(_) if token.seconds_left.is_some_and(|left| left <= 0.0) => {
+        TokenChange::Rotate(_) if token.has_expired() => {
             "the token has expired; set a later expiry date first, or revoke it and create a new one"
         }
         TokenChange::Rotate(_) if HiddenTenant::Shadows.matches(&token.tenant) => SHADOWS_GET_NO_TOKENS,
