@@ -446,14 +446,14 @@ groups:
         labels: { severity: page }
         annotations:
           summary: 'Webhook endpoint {{ $labels.name }} of {{ $labels.tenant }} accepts no events'
-          action: Run "judge-relay webhooks show NAME" for the error. Sending continues by itself once the receiver works.
+          action: Run "judge-relay status" for the command that shows the error. Sending continues by itself once the receiver works.
 
       - alert: JudgeRelayWebhookDisabled
         expr: max by (tenant, name) (judge_relay_webhook_endpoint_state{state="disabled"}) > 0
         labels: { severity: page }
         annotations:
           summary: 'Webhook endpoint {{ $labels.name }} of {{ $labels.tenant }} was disabled'
-          action: Repair the receiver and run "judge-relay webhooks enable NAME" before its events expire, or delete the endpoint.
+          action: Repair the receiver and enable the endpoint before its events expire, or delete it. "judge-relay status" has the command.
 
       - alert: JudgeRelaySandboxImpaired
         expr: sum by (sandbox) (increase(judge_relay_judger_unconfirmed_failures_total[15m])) > 3
@@ -467,7 +467,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: A webhook receiver keeps rejecting some events
-          action: The log names the endpoint. Repair the receiver, then run "judge-relay webhooks repeat NAME --state parked".
+          action: The log names the endpoint and its tenant. Repair the receiver, then run "judge-relay webhooks repeat NAME --tenant TENANT --state parked".
 
       - alert: JudgeRelayResultsFromNowhere
         expr: sum by (disposition) (increase(judge_relay_results_total{disposition=~"future|unknown"}[15m])) > 0

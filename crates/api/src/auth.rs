@@ -87,6 +87,11 @@ impl Caller {
         permission.is_given_to(self.role) && (self.shared_controls || !matches!(permission, Permission::SharedControls))
     }
 
+    /// Whether its status has the urgent notices of all tenants.
+    pub fn sees_other_tenants(&self, api: &Api) -> bool {
+        self.is_environment_admin && self.tenant == api.admin_tenant
+    }
+
     /// Fails unless the caller has this permission.
     pub fn must(&self, permission: Permission) -> Result<(), ApiError> {
         match permission {

@@ -17,7 +17,7 @@ use utoipa::ToSchema;
 
 use super::Api;
 use super::admin::dead_letter_reads::whose;
-use super::auth::Caller;
+use super::auth::{Caller, tenant_asked_for};
 use super::call::{Call, Public, ReadStatus, Reply};
 
 /// The format of Prometheus's text.
@@ -138,7 +138,7 @@ pub async fn status(call: Call<ReadStatus>) -> Reply {
     };
     // Read separately: this is the slowest part under a large backlog, and the rest is useful without it.
     let facts = match &controller {
-        Ok(_) => call.api.within_limit(Facts::read(call.pool(), whose(&call.caller), oldest_seconds())).await,
+        Ok(_) => call.api.within_limit(read_facts(&call)).await,
         Err(error) => Err(error.clone()),
     };
     let problems = problems(&call.api, &call.caller, facts, outage.is_some()).await;
@@ -155,6 +155,14 @@ pub async fn status(call: Call<ReadStatus>) -> Reply {
         callbacks: call.caller.view(self_test::found()),
         actors: call.caller.view(call.api.registry.snapshot()),
     }))
+}
+
+async fn read_facts(call: &Call<ReadStatus>) -> StoreResult<Facts> {
+    let mut facts = Facts::read(call.pool(), whose(&call.caller), oldest_seconds()).await?;
+    if call.caller.sees_other_tenants(&call.api) && matches!(tenant_asked_for(&call.request), Ok(None)) {
+        facts.add_other_tenants(call.pool()).await?;
+    }
+    Ok(facts)
 }
 
 /// Without `facts`, only what is known about the stores. An empty list would then claim too much.

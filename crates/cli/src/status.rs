@@ -3,7 +3,8 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::Args;
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args, Command, FromArgMatches};
 use judge_relay_base::visible;
 use judge_relay_operations::reports::status::{Facts, Notice, StoreFacts, incidents};
 use judge_relay_protocol::Destination;
@@ -20,7 +21,8 @@ use serde::Serialize;
 use super::operation::{CommandOutput, Operation, table};
 
 const HELP: &str = "Reads the database directly, so it answers with no service running, too. With REDIS_URL it also\nreports \
-     replicas that cannot write to the database, and an outdated server.\n\nExit codes: 0 nothing is urgent, 1 \
+     replicas that cannot write to the database, and an outdated server. Without --tenant it also shows the\nurgent \
+     notices of all other tenants.\n\nExit codes: 0 nothing is urgent, 1 \
      something is, or the database does not answer, 2 invalid command line.";
 const LOCK_SEARCH_LIMIT: Duration = Duration::from_secs(5);
 
@@ -28,8 +30,39 @@ const LOCK_SEARCH_LIMIT: Duration = Duration::from_secs(5);
 #[derive(Args)]
 #[command(after_help = HELP)]
 pub struct Arguments {
+    // This comes first, because `Operation` takes its values out of the matches.
+    #[command(flatten)]
+    tenants: Tenants,
     #[command(flatten)]
     operation: Operation,
+}
+
+/// Whether the command line has `--tenant`. Its value cannot tell, because it has a default.
+#[derive(PartialEq, Eq)]
+enum Tenants {
+    Named,
+    All,
+}
+
+impl FromArgMatches for Tenants {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Tenants, clap::Error> {
+        Ok(if matches.value_source("tenant") == Some(ValueSource::CommandLine) { Tenants::Named } else { Tenants::All })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Tenants::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+impl Args for Tenants {
+    fn augment_args(command: Command) -> Command {
+        command
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        command
+    }
 }
 
 /// A snapshot of the whole service.
@@ -44,7 +77,7 @@ struct Status {
 
 /// Prints the status.
 pub(super) fn status(arguments: &Arguments) -> ExitCode {
-    arguments.operation.run_unchecked(async |pool, streams| match look(pool, streams, &arguments.operation).await {
+    arguments.operation.run_unchecked(async |pool, streams| match look(pool, streams, arguments).await {
         Ok(said) => Ok(said),
         Err(error) => {
             let mut stores = StoreFacts::unreadable(pool, &error, LOCK_SEARCH_LIMIT).await;
@@ -58,7 +91,8 @@ pub(super) fn status(arguments: &Arguments) -> ExitCode {
     })
 }
 
-async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> StoreResult<CommandOutput> {
+async fn look(pool: &Pool, streams: Option<&Streams>, arguments: &Arguments) -> StoreResult<CommandOutput> {
+    let Arguments { tenants, operation } = arguments;
     pool.connector().check_requirements().await?;
     locks::limit_waits(pool).await?;
     if let Some(refusal) = operation.unknown_tenant(pool).await? {
@@ -69,6 +103,9 @@ async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> 
     let ages =
         backlog.iter().filter(|row| Destination::named(&row.destination).is_lane()).map(|row| row.oldest_seconds);
     let mut facts = Facts::read(pool, whose, Some(ages.fold(0.0, f64::max))).await?;
+    if *tenants == Tenants::All {
+        facts.add_other_tenants(pool).await?;
+    }
     if let Some(streams) = streams {
         facts.stores.add_shared(streams).await;
     }

@@ -109,8 +109,13 @@ impl PageContext {
 
     /// A relative link to a page below `/dashboard/`.
     pub(super) fn to(&self, address: &str) -> String {
+        self.to_tenant(None, address)
+    }
+
+    /// The same for another tenant than this page's, if one is given.
+    pub(super) fn to_tenant(&self, tenant: Option<&str>, address: &str) -> String {
         let mut address = format!("{}{address}", root(&self.page));
-        if let Some(tenant) = &self.tenant {
+        if let Some(tenant) = tenant.or(self.tenant.as_deref()) {
             let sign = if address.contains('?') { '&' } else { '?' };
             address.push(sign);
             address.push_str(&Serializer::new(String::new()).append_pair("tenant", tenant).finish());

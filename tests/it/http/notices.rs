@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use url::Url;
 
 use super::dashboard::values;
-use super::{api, rights, token_row};
+use super::{ADMIN, api, rights, token_row};
 use crate::harness::app::{ApiOnly, TestApp};
 use crate::harness::database::{connect, rows};
 use crate::harness::socket::session_of;
@@ -95,4 +95,19 @@ async fn every_role_may_follow_its_links() {
         assert!(seen.len() > 20, "{seen:?}");
     }
     assert!(dead_ends.is_empty(), "{dead_ends:#?}");
+}
+
+#[actix::test]
+async fn only_the_environments_token_sees_other_tenants() {
+    let scene = scene().await;
+    let database = connect(scene.database_url()).await;
+    rows(&database, "update webhook_endpoints set tenant = 'other' where name = 'private-data'").await;
+    let shown = notice(&scene, ADMIN, "webhook_disabled").await;
+    assert!(values(&shown, "href")[0].ends_with("webhooks/private-data?tenant=other"), "{shown}");
+    notice(&scene, "admin", "language_unknown").await;
+    assert!(!scene.page(&session_of("admin"), "").await.text.contains("webhook_disabled"));
+    for (token, query, is_shown) in [(ADMIN, "", true), (ADMIN, "?tenant=judge", false), ("admin", "", false)] {
+        let status = scene.get(&format!("/v1/status{query}"), token).await.text;
+        assert_eq!(status.contains("Tenant other: Webhook endpoint"), is_shown, "{status}");
+    }
 }

@@ -234,3 +234,48 @@ async fn a_rejecting_controller_is_reported_with_its_reason_until_it_recovers() 
     app.fake().set(|switches| *switches = Default::default());
     assert_eq!(until("well again", &|text| text == "none"), Some(0));
 }
+
+#[tokio::test]
+async fn urgent_notices_of_other_tenants_are_shown() {
+    let database = TestDatabase::fresh().await;
+    let instance = Uuid::new_v4();
+    let status = async |options: &[&str]| {
+        heartbeat(&database.pool, instance, "pod-1").await.unwrap();
+        json_of(&database, &[&["status", "--json"], options].concat())
+    };
+    let endpoint = "
+        insert into webhook_endpoints (id, tenant, name, url, event_types, details, secrets, position, disabled_reason)
+        values (gen_random_uuid(), 'night school', 'site', 'https://judge.example', '{*}', false, '[]', 0, 'manual')";
+    database.execute(endpoint).await;
+    let (by_hand, code) = status(&[]).await;
+    assert_eq!((first_problem(&by_hand), code), ("none", 0));
+
+    database.execute("update webhook_endpoints set disabled_reason = 'gone'").await;
+    let (all, code) = status(&[]).await;
+    assert_eq!((codes(&all), code), (vec!["webhook_disabled"], 1));
+    assert!(first_problem(&all).starts_with("Tenant night school: Webhook endpoint site"), "{all}");
+    assert!(all.to_string().contains("`judge-relay webhooks enable site --tenant='night school'`"), "{all}");
+    let (own, code) = status(&["--tenant", TENANT]).await;
+    assert_eq!((first_problem(&own), code), ("none", 0));
+}
+
+#[tokio::test]
+async fn waiting_items_of_a_tenant_are_shown_once() {
+    let database = TestDatabase::fresh().await;
+    database.parked(new_submission("parked")).await;
+    database.submit_all(&[new_submission("waits")]).await;
+    database.execute("update outbox_events set quarantined_at = now() where published_at is null").await;
+    let tenants_of = async |tenant: &str, code: NoticeCode| {
+        let whose = TenantScope { tenant, include_unowned: true };
+        let mut facts = Facts::read(&database.pool, whose, Some(0.0)).await.unwrap();
+        facts.add_other_tenants(&database.pool).await.unwrap();
+        let notices = facts.problems().into_iter().filter(|notice| notice.code == code);
+        notices.map(|notice| notice.other_tenant).collect::<Vec<_>>()
+    };
+    for code in [NoticeCode::DeadLetters, NoticeCode::Quarantine] {
+        assert_eq!(tenants_of(TENANT, code).await, [None::<String>]);
+        assert_eq!(tenants_of("other", code).await, [Some(TENANT.to_owned())]);
+    }
+    database.execute("update dead_letters set summary = 'the judger does not offer the language'").await;
+    assert!(tenants_of("other", NoticeCode::DeadLetters).await.is_empty());
+}

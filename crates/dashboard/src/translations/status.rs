@@ -75,6 +75,7 @@ wording! {
     SilentAdvice "请检查评测节点是否运行，以及回调能否到达 `BASE_URL`。"
     CapAdvice "有通道已达到在途上限。如需加快，请提高或移除该上限。"
     CatchUpAdvice "通道在两分钟内刚被恢复或修改。请观察积压是否减少。"
+    InTenant "租户 {2}：{1}"
     WebhookGotStatus "最近一次请求（{}）得到 HTTP 状态码 {}。"
     WebhookGotNoAnswer "最近一次请求（{}）没有得到响应。"
 }

@@ -93,8 +93,12 @@ pub(crate) async fn urgent_notices(context: &PageContext) -> usize {
 fn facts_query(context: &PageContext) -> impl AsyncFnOnce(&Pool) -> StoreResult<Facts> + use<> {
     let caller = context.caller.clone();
     let streams = context.api.streams.clone();
+    let sees_other_tenants = caller.sees_other_tenants(&context.api);
     async move |pool: &Pool| {
         let mut facts = Facts::read(pool, whose(&caller), oldest_seconds()).await?;
+        if sees_other_tenants {
+            facts.add_other_tenants(pool).await?;
+        }
         facts.stores.add_groups(&streams).await;
         Ok(facts)
     }

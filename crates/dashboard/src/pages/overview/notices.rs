@@ -14,6 +14,7 @@ use crate::panels::Panel;
 pub(super) fn of_panel(context: &PageContext, facts: &Panel<Facts>, is_wall: bool) -> Vec<Notice> {
     let mut notices = incidents(&all(context, facts));
     if is_wall {
+        notices.retain(|notice| notice.other_tenant.is_none());
         notices.sort_by_key(|notice| notice.harm);
     }
     notices
@@ -78,8 +79,9 @@ pub(super) fn list(context: &PageContext, facts: &Panel<Facts>, notices: &[Notic
             @for notice in notices {
                 @let text = context.phrase(&notice.phrase);
                 @let page = notice.page.as_deref().filter(|page| may_open(context, page));
+                @let link = page.map(|page| context.to_tenant(notice.other_tenant.as_deref(), page));
                 li.bad[is_alarm(notice)] data-code=(notice.code) {
-                    b { @if let Some(page) = page { a href=(context.to(page)) { (text) } } @else { (text) } }
+                    b { @if let Some(link) = link { a href=(link) { (text) } } @else { (text) } }
                     @if !is_wall {
                         @if let Some(detail) = &notice.detail { p { (context.message(detail)) } }
                         @if let Some(cause) = &notice.cause { p { (context.phrase(cause)) } }

@@ -11,6 +11,8 @@ pub(super) enum Subject {
     Service,
     /// The problems whose checkers fail.
     FailedCheckers,
+    /// It explains none of the reader's own parked items.
+    OtherTenantsChecker,
     Endpoint {
         tenant: String,
         name: String,

@@ -8,6 +8,7 @@ mod code;
 mod declarations;
 mod incidents;
 mod notice;
+mod other_tenants;
 mod roster;
 mod sandboxes;
 mod stalls;
@@ -21,6 +22,7 @@ use chrono::{DateTime, Utc};
 use judge_relay_base::telemetry::{METRICS, by_label};
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::Availability;
+use judge_relay_protocol::controller::failures::FailedChecker;
 use judge_relay_protocol::controller::judge::JudgeKind;
 use judge_relay_protocol::states::ActorState;
 use judge_relay_store::db::clock;
@@ -83,6 +85,12 @@ pub struct Facts {
     cancelled_rejudges: Vec<CancelledRejudges>,
     #[serde(skip)]
     live_from: Option<DateTime<Utc>>,
+    /// Of all tenants; `controller` has only the reader's.
+    #[serde(skip)]
+    all_failed_checkers: Vec<FailedChecker>,
+    /// Empty until [`Facts::add_other_tenants`] is called.
+    #[serde(skip)]
+    of_other_tenants: Vec<Notice>,
     /// The hosts of replicas that are too old for the database.
     #[serde(skip)]
     older_replicas: Vec<String>,
@@ -110,6 +118,7 @@ impl Facts {
         let quarantined = quarantine::list(pool, whose.tenant, None, None, QUARANTINE_COUNTED).await?.len();
         let processes = actors::list(pool).await?;
         let mut controller = status::read(pool).await?;
+        let all_failed_checkers = controller.failed_checkers.clone();
         controller.failed_checkers.retain(|checker| checker.tenant == whose.tenant);
         let broken: Vec<String> = controller.failed_checkers.iter().map(|checker| checker.problem_id.clone()).collect();
         let parked_by_checkers =
@@ -130,6 +139,8 @@ impl Facts {
             comparisons: undecided::list(pool, whose.tenant).await?,
             cancelled_rejudges: cancelled::list(pool, whose.tenant, None).await?,
             live_from: cutover::rule(pool, whose.tenant).await?.live_from,
+            all_failed_checkers,
+            of_other_tenants: Vec::new(),
             older_replicas,
             lanes,
             dead_letters: dead_letters::groups(pool, whose, &open).await?,
@@ -170,6 +181,7 @@ impl Facts {
         if let Some(from) = self.live_from.filter(|from| *from > self.now) {
             found.push(Notice::new(C::CutoverInFuture, [Argument::Time(from)]).on("cutover"));
         }
+        found.extend_from_slice(&self.of_other_tenants);
         notice::ranked(found)
     }
 
@@ -236,12 +248,7 @@ impl Facts {
         found.extend(roster::problems(controller));
         found.extend(sandboxes::problems(controller.sandboxes.as_deref().unwrap_or_default()));
         found.extend(sandboxes::waiting_languages(controller, &self.tenant));
-        for checker in &controller.failed_checkers {
-            let values = [Argument::verbatim(&checker.problem_id), Argument::span(self.now - checker.at)];
-            let encoded_id: String = checker.problem_id.bytes().map(|byte| format!("%{byte:02X}")).collect();
-            let problem = Notice::new(C::CheckerFailing, values);
-            found.push(problem.about(Subject::FailedCheckers).on(&format!("submissions?problem_id={encoded_id}")));
-        }
+        found.extend(controller.failed_checkers.iter().map(|checker| self.of_checker(checker)));
         match controller.failing_since {
             None if controller.judgers_at_fault => found.push(Notice::new(C::JudgerBroken, [])),
             None if controller.failing > 1 => {
@@ -256,6 +263,13 @@ impl Facts {
         if controller.updates_missing {
             found.push(Notice::new(C::UpdatesMissing, []).on("lanes"));
         }
+    }
+
+    fn of_checker(&self, checker: &FailedChecker) -> Notice {
+        let values = [Argument::verbatim(&checker.problem_id), Argument::span(self.now - checker.at)];
+        let encoded_id: String = checker.problem_id.bytes().map(|byte| format!("%{byte:02X}")).collect();
+        let problem = Notice::new(C::CheckerFailing, values);
+        problem.about(Subject::FailedCheckers).on(&format!("submissions?problem_id={encoded_id}"))
     }
 
     fn waiting_for_people(&self, found: &mut Vec<Notice>) {

@@ -35,6 +35,9 @@ pub struct Notice {
     /// The page with details, below `/dashboard/`.
     #[serde(skip)]
     pub page: Option<String>,
+    /// The tenant of that page, if it is not the reader's.
+    #[serde(skip)]
+    pub other_tenant: Option<String>,
     /// Decides its place in the list.
     #[serde(skip)]
     pub harm: Harm,
@@ -62,6 +65,7 @@ impl Notice {
             cause: None,
             advice_phrase: advice,
             page: None,
+            other_tenant: None,
             harm,
             explains_stall,
             subject: Subject::Service,

@@ -91,6 +91,7 @@ crate::common::phrase::texts! {
     SilentAdvice "Check that the workers are running and that callbacks reach BASE_URL."
     CapAdvice "A lane has reached its in-flight cap. Raise or remove the cap if its submissions should go faster."
     CatchUpAdvice "Its lane was resumed or changed in the last two minutes. Watch whether the backlog shrinks."
+    InTenant "Tenant {2}: {1}"
     WebhookGotStatus "The last request, at {}, got the HTTP status {}."
     WebhookGotNoAnswer "The last request, at {}, got no answer."
 }

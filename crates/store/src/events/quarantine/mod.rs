@@ -79,6 +79,11 @@ pub async fn list(
     rows.iter().map(|text| decoded(text)).collect()
 }
 
+/// The number of quarantined rows of each tenant that has any.
+pub async fn count_by_tenant(pool: &Pool) -> StoreResult<Vec<(String, i64)>> {
+    Ok(sql_file!("count_by_tenant.sql").load(&mut pool.get().await?).await?)
+}
+
 /// One row and its payload.
 pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<(Quarantined, Box<RawValue>)>> {
     let matching = sql_file!("matching.sql", tenant, problem_id = None::<&str>, before = Uuid::max());

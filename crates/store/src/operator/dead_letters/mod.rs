@@ -184,6 +184,18 @@ pub async fn count_open(pool: &Pool, scope: TenantScope<'_>, limit: i64) -> Stor
     Ok(count.get_result(&mut pool.get().await?).await?)
 }
 
+/// Counts the open dead letters of each tenant that has one for another cause than an unknown language.
+pub async fn count_by_tenant(pool: &Pool) -> StoreResult<Vec<(String, i64)>> {
+    let counts = sql!(
+        "select s.tenant, count(*) from dead_letters d join submissions s on s.id = d.submission_id
+         where d.resolved_at is null
+         group by s.tenant having bool_or(d.summary is distinct from {summary})
+         order by s.tenant",
+        summary = LANGUAGE_NOT_OFFERED
+    );
+    Ok(counts.load(&mut pool.get().await?).await?)
+}
+
 /// Counts the tenant's open dead letters for a language that the judger does not offer.
 pub async fn count_unknown_languages(pool: &Pool, tenant: &str) -> StoreResult<i64> {
     let count = sql!(
