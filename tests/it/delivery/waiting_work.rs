@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use judge_relay::actors::operator::rejudge_runner;
 use judge_relay::actors::recovery::reconciler::Reconciler;
+use judge_relay_operations::Session;
 use judge_relay_operations::common::redaction::Clearance;
+use judge_relay_operations::problems::verify::{self, StartVerification};
 use judge_relay_operations::reports::status::{Facts, NoticeCode};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::flow::deferral::Missing;
@@ -17,9 +19,11 @@ use judge_relay_supervision::Progress;
 use serde_json::{Value, json};
 
 use super::listed_jobs::{defer, report};
-use crate::harness::app::{ByHand, TestApp};
+use crate::harness::app::{ADMIN, ByHand, TestApp};
 use crate::harness::command::run;
 use crate::harness::course::upload_echo;
+use crate::harness::engine::PATIENCE;
+use crate::harness::problems::{upload_zip, zip_of};
 use crate::harness::seed::TENANT;
 
 fn broken_java() -> Value {
@@ -124,6 +128,16 @@ async fn a_batch_says_why_it_waits() {
     let shown = rejudge_batches::read(&database.pool, TENANT, batch.parse().unwrap()).await.unwrap().unwrap();
     assert_eq!((shown.items.begun, shown.items.waiting), (6, 1));
     assert_eq!(json!(shown.blocked), json!([{"language": null, "count": 2}, {"language": "java", "count": 2}]));
+
+    let builder = TestApp::builder().database_url(relay.database_url());
+    let dashboard = builder.api_only(|options| options.admin_tenant = TENANT.to_owned()).await;
+    let session = dashboard.session(ADMIN).await;
+    // The first report may have become stale meanwhile.
+    report_faults(relay, &jobs, 0).await;
+    let page = dashboard.page(&session, &format!("rejudges/{batch}")).await.text;
+    for words in ["no sandbox can judge java: 2", "fails to get their test data: 2", "towards the 6 rejudges"] {
+        assert!(page.contains(words), "{words}: {page}");
+    }
 }
 
 #[actix::test]
@@ -141,4 +155,29 @@ async fn a_fault_stops_no_other_verification() {
         report_faults(relay, &[job], 0).await;
         assert_eq!(Room::read(&database.pool, "rejudge").await.unwrap().free_slots(), free_slots, "{lacked}");
     }
+}
+
+#[actix::test]
+async fn waiting_trials_bound_their_verification() {
+    let relay = &TestApp::builder().by_hand().await;
+    let database = &relay.database;
+    let pool = &database.pool;
+    let zip = zip_of(&[
+        ("1.in", "1"),
+        ("1.out", "1"),
+        ("submissions/accepted/A.java", "class A {}"),
+        ("submissions/accepted/B.java", "class B {}"),
+    ]);
+    upload_zip(pool, TENANT, "p", &zip, Default::default()).await.unwrap();
+    let session = Session { pool, tenant: TENANT, by: "the test", store_limit: PATIENCE };
+    let id = verify::start(session, "p", StartVerification::default().into()).await.unwrap().id;
+    verify::advance(session, id).await.unwrap();
+    let trial = SubmissionId(database.row("select id from submissions").await.parse().unwrap());
+    let attempt = database.begin(&[database.entry(trial).await]).await.remove(0);
+    let job = json!({"id": attempt.judge_id.0, "state": "blocked", "missing": Missing::named("java")});
+    report_faults(relay, &[job], 0).await;
+
+    assert_eq!(Room::read(pool, "rejudge").await.unwrap().free_slots(), 1);
+    verify::advance(session, id).await.unwrap();
+    assert_eq!(database.rows("select id from submissions").await, [trial.0.to_string()]);
 }

@@ -42,6 +42,8 @@ pub enum Impairment {
     OldEnv,
     /// So many further starts find their compiled program still open for writing.
     BusyProgram(u32),
+    /// So many further cases find one of their files gone.
+    LostFiles(u32),
     /// The next case reaches its wall limit. The server is healthy after it, as with the following ones.
     StallOnce,
     /// The next case is killed below its memory limit.
@@ -104,6 +106,10 @@ impl Condition {
                 }
                 Some(Impairment::BrokenToolchains) if !command.files.is_empty() => outcome.end = End::Exited(1),
                 Some(Impairment::OldEnv) if line.contains("--default-signal") => outcome.end = End::Exited(125),
+                Some(Impairment::LostFiles(left @ 1..)) if is_case => {
+                    self.set(Some(Impairment::LostFiles(left - 1)));
+                    return Err(SandboxError::Failed("file does not exist".to_owned()));
+                }
                 Some(Impairment::Overloaded) => take_wall_time(outcome, outcome.wall.max(outcome.cpu * SLOWDOWN)),
                 Some(Impairment::StallOnce) => take_wall_time(outcome, command.limits.wall),
                 Some(Impairment::LowMemory | Impairment::KillOnce) if is_case || line.contains("dd if=") => {

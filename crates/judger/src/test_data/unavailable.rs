@@ -47,6 +47,14 @@ pub struct WantedFile {
     pub(super) reader: Reader,
 }
 
+#[cfg(test)]
+impl WantedFile {
+    pub fn example() -> WantedFile {
+        let reader = Reader { tenant: String::new(), service_files: None };
+        WantedFile { hash: String::new(), file: File::Text(String::new()), is_zip: false, reader }
+    }
+}
+
 impl fmt::Debug for WantedFile {
     /// The URL is secret.
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {

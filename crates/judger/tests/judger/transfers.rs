@@ -88,6 +88,18 @@ fn a_silent_sandbox_keeps_its_test_data() {
 }
 
 #[test]
+fn only_the_first_lost_file_costs_no_try() {
+    const TRIES: u32 = 3;
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "shell", &[]).ready();
+    let job = copying("cat", 10);
+    sandbox.server.impair(Some(Impairment::LostFiles(TRIES)));
+    rig.expect(&job, "Accepted");
+    sandbox.server.impair(Some(Impairment::LostFiles(TRIES + 1)));
+    rig.expect_message(&job, "SystemError", "has lost a file");
+}
+
+#[test]
 fn waiting_for_transfers_shows() {
     let sandbox = GoJudge::start();
     let rig = judger(&[&sandbox], "shell", &["--drain-ms", "0"]).ready();

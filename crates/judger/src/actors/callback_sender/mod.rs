@@ -289,3 +289,44 @@ impl Handler<ProbeService> for CallbackSender {
         MessageResult(self.service.result(Instant::now()))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+    use judge_relay_protocol::JudgeId;
+    use tokio::io::{AsyncBufReadExt, BufReader};
+    use tokio::net::TcpListener;
+
+    use super::*;
+    use crate::Options;
+
+    #[actix::test]
+    async fn an_ended_job_passes_hanging_updates() {
+        let server = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let origin = format!("http://{}", server.local_addr().unwrap());
+        let callback = |job, path: &str| Callback {
+            job,
+            log_ids: LogIds { submission: None, attempt: JudgeId(job) },
+            url: Url::parse(&format!("{origin}/{path}")).unwrap(),
+            body: Bytes::new(),
+            is_finish: path == "finish",
+        };
+        let options = Options::parse_from(["judger", "--sandbox", origin.as_str()]);
+        let settings = Settings::new(&options, None, actix::Arbiter::current()).unwrap();
+        let mut sender = CallbackSender::new(&settings);
+        // Hanging updates hold all their permits.
+        sender.update_permits.try_acquire_many(CONCURRENCY as u32).unwrap().forget();
+        let running = Uuid::from_u128(1);
+        let ended = Uuid::from_u128(2);
+        sender.pending.insert(running, [callback(running, "other")].into());
+        sender.pending.insert(ended, [callback(ended, "update"), callback(ended, "finish")].into());
+        let _address = sender.start();
+
+        // The server responds to nothing, and a failed update gives way to the finish.
+        for path in ["update", "finish"] {
+            let (stream, _) = timeout(3 * TIMEOUT, server.accept()).await.expect("a callback").unwrap();
+            let request = BufReader::new(stream).lines().next_line().await.unwrap();
+            assert_eq!(request, Some(format!("POST /{path} HTTP/1.1")));
+        }
+    }
+}

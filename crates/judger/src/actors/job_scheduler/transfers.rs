@@ -198,3 +198,29 @@ impl JobScheduler {
         self.release_files(LOCAL);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failing_counts_from_the_last_progress() {
+        let start = Instant::now();
+        let at = |second: u64| start + Duration::from_secs(second);
+        let cut = FailedTry { link: Link::Downloads, error: "cut".to_owned(), is_by_service: false };
+        let first = FailedTries::after(None, cut.clone(), at(10));
+        let awaited = AwaitedTransfer {
+            transfer: Transfer::Download(WantedFile::example()),
+            tries: Some(FailedTries::after(Some(&first), cut, at(30))),
+            cause: Cause::Other,
+            running: None,
+            furthest: Rc::default(),
+        };
+        for (progressed_at, failing_ms) in [(None, 30_000), (Some(9), 30_000), (Some(29), 11_000)] {
+            let mut furthest = awaited.furthest.get();
+            furthest.at = progressed_at.map(at);
+            awaited.furthest.set(furthest);
+            assert_eq!(awaited.report("data", at(40)).unwrap().failing_ms, failing_ms, "{progressed_at:?}");
+        }
+    }
+}
