@@ -13,7 +13,7 @@ intent as (
 waiting as materialized (
     select
         destination, count(*) as number, min(due_at) as since,
-        count(*) filter (where due_at <= statement_timestamp()) as due
+        count(*) filter (where due_at <= clock_timestamp()) as due
     from ({waiting}) waiting
     group by 1
 ),
