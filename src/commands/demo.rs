@@ -161,6 +161,8 @@ fn invite(stack: &PrivateStack, controller: &str) {
     err!(
         "\nDashboard: {base}/dashboard/ (sign in with the value of TOKEN)\
          \n{controller}\
+         \n\nKeep submissions flowing with this command. Ctrl-C ends it, and checks that each has one verdict:\
+         \nJUDGE_RELAY_ADMIN_TOKEN=$TOKEN judge-relay drill installation --url {base} --load-only\
          \n\nCrash an actor yourself, and watch it come back at {base}/dashboard/actors\
          \nPress \"Crash it\" there, or run: judge-relay actors crash ResultApplier --how panic --all\
          \nIts sixth crash within a minute ends the whole service, which comes back too.\
