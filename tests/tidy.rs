@@ -81,7 +81,12 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
         "the controller is called in one place",
     ),
     ("callbacks.keys.verify(", &["src/actors/delivery/callback_verifier/"], "CallbackVerifier checks the callbacks"),
-    ("hyper_util::", &["crates/http-client/"], "connections to foreign hosts are made in one place"),
+    // The fake controller imitates another program, with its server and its client.
+    (
+        "hyper_util::",
+        &["crates/http-client/", "crates/fake-controller/"],
+        "connections to foreign hosts are made in one place",
+    ),
 ];
 
 /// What decisions must be free of.

@@ -1,9 +1,9 @@
-//! The fake's answers, byte for byte as Express writes them; what they say is decided elsewhere.
-
-use std::io::Write as _;
+//! The fake's responses, with the headers and bodies of Express; what they say is decided elsewhere.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
+use hyper::header::{CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, DATE, ETAG, LOCATION, RETRY_AFTER};
+use hyper::{Response, StatusCode, http};
 use serde_json::json;
 use sha1::Digest as _;
 
@@ -85,82 +85,47 @@ impl Answer {
         Self { status, content: Content::Express { media_type: "application/json; charset=utf-8", body } }
     }
 
-    /// Head and body.
-    pub(super) fn bytes(&self, date: &str, keep_alive: bool) -> Vec<u8> {
-        let mut bytes = Vec::with_capacity(512);
-        let connection = if keep_alive { "keep-alive\r\nKeep-Alive: timeout=5" } else { "close" };
-        let status = self.status;
-        let reason = reason(status);
-        // Writing into memory cannot fail.
-        let written = match &self.content {
-            Content::Empty => write!(
-                bytes,
-                "HTTP/1.1 {status} {reason}\r\nX-Powered-By: Express\r\nDate: {date}\r\nConnection: {connection}\r\n\
-                 Content-Length: 0\r\n\r\n"
-            ),
-            Content::Express { media_type, body } => write!(
-                bytes,
-                "HTTP/1.1 {status} {reason}\r\nX-Powered-By: Express\r\nContent-Type: {media_type}\r\n\
-                 Content-Length: {}\r\nETag: {}\r\nDate: {date}\r\nConnection: {connection}\r\n\r\n{body}",
-                body.len(),
-                entity_tag(body.as_bytes())
-            ),
+    /// The response, with its headers in the recorded order. Errors: a switch has an invalid status or location.
+    pub(super) fn into_response(self, date: String, keep_alive: bool) -> http::Result<Response<String>> {
+        let status = StatusCode::from_u16(self.status)?;
+        let mut response = Response::builder().status(status);
+        let body = match self.content {
+            Content::Empty => {
+                response = response.header("x-powered-by", "Express");
+                String::new()
+            }
+            Content::Express { media_type, body } => {
+                response = response
+                    .header("x-powered-by", "Express")
+                    .header(CONTENT_TYPE, media_type)
+                    .header(CONTENT_LENGTH, body.len())
+                    .header(ETAG, entity_tag(body.as_bytes()));
+                body
+            }
             Content::Gateway { retry_after, location } => {
-                let retry_after = retry_after.map(|seconds| format!("Retry-After: {seconds}\r\n")).unwrap_or_default();
-                let location = location.as_ref().map(|url| format!("Location: {url}\r\n")).unwrap_or_default();
-                let body = format!("{status} {reason}\n");
-                write!(
-                    bytes,
-                    "HTTP/1.1 {status} {reason}\r\nDate: {date}\r\nContent-Type: text/plain\r\n\
-                     Content-Length: {}\r\n{retry_after}{location}Connection: {connection}\r\n\r\n{body}",
-                    body.len()
-                )
+                response = response.header(CONTENT_TYPE, "text/plain");
+                if let Some(seconds) = retry_after {
+                    response = response.header(RETRY_AFTER, seconds);
+                }
+                if let Some(url) = location {
+                    response = response.header(LOCATION, url);
+                }
+                format!("{status}\n")
             }
         };
-        assert!(written.is_ok(), "writing into memory cannot fail");
-        bytes
+        response = response.header(DATE, date);
+        if keep_alive {
+            response.header(CONNECTION, "keep-alive").header("keep-alive", "timeout=5").body(body)
+        } else {
+            response.header(CONNECTION, "close").body(body)
+        }
     }
 }
-
-/// What Node.js itself writes when the head is not HTTP, before it closes.
-pub(super) const MALFORMED: &[u8] = b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n";
-
-/// What Node.js itself writes when the head is too long, before it closes.
-pub(super) const HEAD_TOO_LARGE: &[u8] = b"HTTP/1.1 431 Request Header Fields Too Large\r\nConnection: close\r\n\r\n";
 
 /// Express's weak entity tag: the length in hex and most of a SHA-1.
 fn entity_tag(body: &[u8]) -> String {
     let digest = sha1::Sha1::digest(body);
     format!("W/\"{:x}-{}\"", body.len(), STANDARD_NO_PAD.encode(digest))
-}
-
-fn reason(status: u16) -> &'static str {
-    match status {
-        200 => "OK",
-        201 => "Created",
-        202 => "Accepted",
-        204 => "No Content",
-        301 => "Moved Permanently",
-        302 => "Found",
-        303 => "See Other",
-        307 => "Temporary Redirect",
-        308 => "Permanent Redirect",
-        400 => "Bad Request",
-        401 => "Unauthorized",
-        403 => "Forbidden",
-        404 => "Not Found",
-        405 => "Method Not Allowed",
-        408 => "Request Timeout",
-        409 => "Conflict",
-        413 => "Payload Too Large",
-        415 => "Unsupported Media Type",
-        429 => "Too Many Requests",
-        500 => "Internal Server Error",
-        502 => "Bad Gateway",
-        503 => "Service Unavailable",
-        504 => "Gateway Timeout",
-        _ => "Unknown",
-    }
 }
 
 #[cfg(test)]
@@ -171,13 +136,5 @@ mod tests {
     fn entity_tags_are_those_of_the_recorded_traffic() {
         let body = br#"{"statusCode":403,"message":"Forbidden resource","error":"Forbidden"}"#;
         assert_eq!(entity_tag(body), "W/\"45-T7Txzr/IRLfQ4TEPfbVWLpgje4Q\"");
-    }
-
-    #[test]
-    fn a_gateway_says_when_to_come_again() {
-        let answer = Answer::gateway(StatusAnswer { status: 429, retry_after: Some(3), location: None });
-        let text = String::from_utf8(answer.bytes("now", true)).unwrap();
-        assert!(text.starts_with("HTTP/1.1 429 Too Many Requests\r\n"), "{text}");
-        assert!(text.contains("\r\nRetry-After: 3\r\n"), "{text}");
     }
 }

@@ -5,20 +5,26 @@
 use std::io;
 use std::time::Duration;
 
+use http_body_util::BodyExt;
+use hyper::body::Incoming;
+use hyper::header::LOCATION;
+use hyper::{Request, Response};
+use hyper_util::client::legacy::Client;
+use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::rt::{TokioExecutor, TokioTimer};
+use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout};
 use url::Url;
 
+use super::callback_request;
+use super::head::HEAD_MAX;
 use super::journal::CallbackOutcome;
-use super::target::{self, Target};
-use super::wire::{Framing, Wire};
 
 /// The largest body that is sent, in bytes.
 const BODY_MAX: usize = 10 * 1024 * 1024;
 /// How many redirects are followed.
 const REDIRECTS_MAX: usize = 21;
-/// The longest head of an answer, in bytes: Node.js's own limit.
-const HEAD_MAX: usize = 16 * 1024;
 
 /// How to send one callback.
 #[derive(Clone, Copy, Debug)]
@@ -33,44 +39,20 @@ pub(super) struct Orders {
 /// One worker's HTTP client.
 pub(super) struct CallbackClient {
     idle_close: Duration,
-    idle: Vec<Idle>,
-}
-
-struct Idle {
-    host_header: String,
-    wire: Wire,
-    since: Instant,
-}
-
-/// The head of an answer.
-struct Reply {
-    status: u16,
-    location: Option<String>,
-    framing: Framing,
-    keep_alive: bool,
-}
-
-/// How a hop ended.
-enum Hop {
-    Final(u16),
-    Redirect(u16, String),
-    Aborted,
+    pool: Client<HttpConnector, String>,
 }
 
 impl CallbackClient {
     pub(super) fn new(idle_close: Duration) -> Self {
-        Self { idle_close, idle: Vec::new() }
-    }
-
-    /// When the oldest idle connection is to be closed.
-    pub(super) fn next_expiry(&self) -> Option<Instant> {
-        self.idle.iter().map(|idle| idle.since + self.idle_close).min()
-    }
-
-    /// Closes connections that were idle for too long.
-    pub(super) fn close_expired(&mut self) {
-        let now = Instant::now();
-        self.idle.retain(|idle| idle.since + self.idle_close > now);
+        let mut connector = HttpConnector::new();
+        connector.set_nodelay(true);
+        let pool = Client::builder(TokioExecutor::new())
+            .pool_timer(TokioTimer::new())
+            .pool_idle_timeout(idle_close)
+            .http1_max_buf_size(HEAD_MAX)
+            .http1_title_case_headers(true)
+            .build(connector);
+        Self { idle_close, pool }
     }
 
     /// Sends a callback and waits for its end.
@@ -86,150 +68,61 @@ impl CallbackClient {
     }
 
     async fn follow(&mut self, url: &str, body: &str, orders: Orders) -> io::Result<CallbackOutcome> {
-        // One limit for everything up to the last headers: follow-redirects keeps its timer over all hops.
-        let deadline = orders.limit.map(|limit| Instant::now() + limit);
-        let (mut url, mut body) = (url.to_owned(), Some(body));
+        let limit = orders.limit.unwrap_or(Duration::MAX);
+        let began = Instant::now();
+        let mut url = url.to_owned();
+        let mut body = Some(body);
         for _ in 0..=REDIRECTS_MAX {
-            let Some(target) = target::parse(&url) else { return Ok(CallbackOutcome::Undeliverable) };
-            match self.hop(&target, body, orders, deadline).await? {
-                Hop::Aborted => return Ok(CallbackOutcome::Aborted),
-                Hop::Final(status @ 200..=299) => {
-                    return Ok(CallbackOutcome::Delivered { status, swallowed: body.is_none() });
-                }
-                Hop::Final(status) => return Ok(CallbackOutcome::Refused { status }),
-                Hop::Redirect(status, location) => {
-                    let next = Url::parse(&url).and_then(|base| base.join(&location));
-                    url = next.map_err(|_| io::ErrorKind::InvalidData)?.into();
-                    if matches!(status, 301..=303) {
-                        body = None;
-                    }
-                }
+            let Some(request) = callback_request::build(&url, body) else { return Ok(CallbackOutcome::Undeliverable) };
+            if orders.abort_after_send {
+                timeout(limit, send_and_close(request)).await??;
+                // The real controller has lost its kept connection by this.
+                *self = Self::new(self.idle_close);
+                return Ok(CallbackOutcome::Aborted);
             }
+            // One limit for everything up to the last headers: follow-redirects keeps its timer over all hops.
+            let time_left = limit.saturating_sub(began.elapsed());
+            let response = timeout(time_left, self.pool.request(request)).await?.map_err(io::Error::other)?;
+            let status = response.status().as_u16();
+            let location = match response.headers().get(LOCATION) {
+                Some(location) if orders.follow_redirects && response.status().is_redirection() => location,
+                _ => {
+                    discard_body(response, limit).await?;
+                    return Ok(match status {
+                        200..=299 => CallbackOutcome::Delivered { status, swallowed: body.is_none() },
+                        _ => CallbackOutcome::Refused { status },
+                    });
+                }
+            };
+            let location = str::from_utf8(location.as_bytes()).map_err(io::Error::other)?;
+            url = Url::parse(&url).and_then(|base| base.join(location)).map_err(io::Error::other)?.into();
+            if matches!(status, 301..=303) {
+                body = None;
+            }
+            // In the recorded traffic, a redirect is followed on a new connection.
+            *self = Self::new(self.idle_close);
         }
         Ok(CallbackOutcome::Broken)
     }
-
-    async fn hop(
-        &mut self,
-        target: &Target,
-        body: Option<&str>,
-        orders: Orders,
-        deadline: Option<Instant>,
-    ) -> io::Result<Hop> {
-        let mut wire = self.connect(target, deadline).await?;
-        within(deadline, wire.send(&request(target, body))).await?;
-        if orders.abort_after_send {
-            return Ok(Hop::Aborted);
-        }
-        let reply = reply(&mut wire, deadline).await?;
-        if let Some(location) = reply.location
-            && orders.follow_redirects
-        {
-            // The connection is not used again; seen in the recorded traffic.
-            return Ok(Hop::Redirect(reply.status, location));
-        }
-        wire.body(reply.framing, 0, orders.limit).await?;
-        if reply.keep_alive {
-            let host_header = target.host_header.clone();
-            self.idle.push(Idle { host_header, wire, since: Instant::now() });
-        }
-        Ok(Hop::Final(reply.status))
-    }
-
-    /// The connection used last, or a new one.
-    async fn connect(&mut self, target: &Target, deadline: Option<Instant>) -> io::Result<Wire> {
-        self.close_expired();
-        while let Some(index) = self.idle.iter().rposition(|idle| idle.host_header == target.host_header) {
-            let Idle { wire, .. } = self.idle.swap_remove(index);
-            if !wire.is_stale() {
-                return Ok(wire);
-            }
-        }
-        let stream = within(deadline, TcpStream::connect((target.host.as_str(), target.port))).await?;
-        Ok(Wire::new(stream))
-    }
 }
 
-async fn within<T>(deadline: Option<Instant>, action: impl Future<Output = io::Result<T>>) -> io::Result<T> {
-    match deadline {
-        None => action.await,
-        Some(deadline) => timeout_at(deadline, action).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())),
+/// Reads the body to its end. The limit applies to each part.
+async fn discard_body(mut response: Response<Incoming>, limit: Duration) -> io::Result<()> {
+    while let Some(frame) = timeout(limit, response.frame()).await? {
+        frame.map_err(io::Error::other)?;
     }
+    Ok(())
 }
 
-/// The request's bytes, with the headers and their order as recorded. Without a body it is a GET.
-fn request(target: &Target, body: Option<&str>) -> Vec<u8> {
-    let Target { path, host_header, .. } = target;
-    let authorization = target.authorization.as_ref().map(|value| format!("Authorization: {value}\r\n"));
-    let authorization = authorization.unwrap_or_default();
-    let (method, content) = match body {
-        None => ("GET", [String::new(), String::new()]),
-        Some(body) => {
-            let length = format!("Content-Length: {}\r\n", body.len());
-            ("POST", ["Content-Type: application/json\r\n".to_owned(), length])
-        }
-    };
-    let [content_type, content_length] = content;
-    let mut request = format!(
-        "{method} {path} HTTP/1.1\r\nAccept: application/json, text/plain, */*\r\n{content_type}\
-         User-Agent: axios/0.27.2\r\n{content_length}Host: {host_header}\r\n{authorization}Connection: keep-alive\r\n\r\n"
-    );
-    request.push_str(body.unwrap_or_default());
-    request.into_bytes()
-}
-
-/// Reads the head of the final answer, skipping informational ones.
-async fn reply(wire: &mut Wire, deadline: Option<Instant>) -> io::Result<Reply> {
-    loop {
-        match parse_reply(wire.unread())? {
-            Some((used, reply)) => {
-                wire.consume(used);
-                if !(100..200).contains(&reply.status) {
-                    return Ok(reply);
-                }
-            }
-            None if wire.unread().len() > HEAD_MAX => return Err(io::ErrorKind::InvalidData.into()),
-            None => wire.fill_until(deadline).await?,
-        }
+/// Writes raw bytes, because hyper does not tell when it has sent a whole request.
+async fn send_and_close(request: Request<String>) -> io::Result<()> {
+    let uri = request.uri();
+    let target = uri.path_and_query().map_or("/", |target| target.as_str());
+    let mut text = format!("{} {target} HTTP/1.1\r\n", request.method());
+    for (name, value) in request.headers() {
+        text.extend([name.as_str(), ": ", value.to_str().map_err(io::Error::other)?, "\r\n"]);
     }
-}
-
-fn parse_reply(bytes: &[u8]) -> io::Result<Option<(usize, Reply)>> {
-    let mut headers = [httparse::EMPTY_HEADER; 64];
-    let mut response = httparse::Response::new(&mut headers);
-    let used = match response.parse(bytes) {
-        Ok(httparse::Status::Complete(used)) => used,
-        Ok(httparse::Status::Partial) => return Ok(None),
-        Err(_) => return Err(io::ErrorKind::InvalidData.into()),
-    };
-    let status = response.code.unwrap_or_default();
-    let mut reply =
-        Reply { status, location: None, framing: Framing::UntilClose, keep_alive: response.version == Some(1) };
-    for header in response.headers.iter() {
-        reply.note(header).ok_or(io::ErrorKind::InvalidData)?;
-    }
-    if matches!(status, 100..=199 | 204 | 304) {
-        reply.framing = Framing::None;
-    }
-    reply.keep_alive &= reply.framing != Framing::UntilClose;
-    Ok(Some((used, reply)))
-}
-
-impl Reply {
-    fn note(&mut self, header: &httparse::Header<'_>) -> Option<()> {
-        let is = |wanted: &str| header.name.eq_ignore_ascii_case(wanted);
-        let value = header.value.trim_ascii();
-        if is("content-length") {
-            if self.framing != Framing::Chunked {
-                self.framing = Framing::Length(std::str::from_utf8(value).ok()?.parse().ok()?);
-            }
-        } else if is("transfer-encoding") {
-            self.framing = value.eq_ignore_ascii_case(b"chunked").then_some(Framing::Chunked)?;
-        } else if is("connection") {
-            self.keep_alive = !value.eq_ignore_ascii_case(b"close");
-        } else if is("location") && (300..400).contains(&self.status) {
-            self.location = Some(std::str::from_utf8(value).ok()?.to_owned());
-        }
-        Some(())
-    }
+    text.extend(["\r\n", request.body()]);
+    let address = format!("{}:{}", uri.host().unwrap_or_default(), uri.port_u16().unwrap_or(80));
+    TcpStream::connect(address).await?.write_all(text.as_bytes()).await
 }

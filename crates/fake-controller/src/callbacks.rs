@@ -10,7 +10,7 @@ use super::callback_client::{CallbackClient, Orders};
 use super::clock::seconds;
 use super::config::Timing;
 use super::journal::{CallbackOutcome, CallbackRecord};
-use super::world::{Job, Shared, World, sleep_until};
+use super::world::{Job, Shared, World};
 
 /// One callback, waiting or in progress.
 #[derive(Clone)]
@@ -90,24 +90,16 @@ async fn work(shared: Arc<Shared>, index: usize) {
                 shared.callbacks_ready.notify_one();
                 return;
             }
-            Next::Wait => {
-                wait(&shared, &mut callback_client, &mut began).await;
-            }
+            Next::Wait => tokio::select! {
+                () = shared.callbacks_ready.notified() => {}
+                () = tokio::time::sleep_until(began + shared.config.timing.retry_block) => began = Instant::now(),
+            },
             Next::Send { backup, callback, orders } => {
                 let outcome = callback_client.deliver(callback.url(), &callback.body, orders).await;
                 shared.change(|world| world.settle(backup, callback, outcome));
                 began = Instant::now();
             }
         }
-    }
-}
-
-async fn wait(shared: &Shared, callback_client: &mut CallbackClient, began: &mut Instant) {
-    let renewal = *began + shared.config.timing.retry_block;
-    tokio::select! {
-        () = shared.callbacks_ready.notified() => {}
-        () = sleep_until(callback_client.next_expiry()) => callback_client.close_expired(),
-        () = tokio::time::sleep_until(renewal) => *began = Instant::now(),
     }
 }
 

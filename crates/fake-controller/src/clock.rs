@@ -13,24 +13,10 @@ pub(super) fn seconds(number: f64) -> Duration {
     Duration::try_from_secs_f64(number).unwrap_or_default()
 }
 
-/// The text of the `Date` header, written again only when the second changes.
-#[derive(Default)]
-pub(super) struct DateText {
-    second: i64,
-    text: String,
-}
-
-impl DateText {
-    /// The text for this moment.
-    pub(super) fn at(&mut self, unix_milliseconds: i64) -> &str {
-        let second = unix_milliseconds.div_euclid(1000);
-        if self.text.is_empty() || self.second != second {
-            let instant = chrono::DateTime::from_timestamp(second, 0).unwrap_or_default();
-            self.text = instant.format("%a, %d %b %Y %H:%M:%S GMT").to_string();
-            self.second = second;
-        }
-        &self.text
-    }
+/// The value of the `Date` header.
+pub(super) fn http_date(unix_milliseconds: i64) -> String {
+    let instant = chrono::DateTime::from_timestamp_millis(unix_milliseconds).unwrap_or_default();
+    instant.format("%a, %d %b %Y %H:%M:%S GMT").to_string()
 }
 
 #[cfg(test)]
@@ -39,9 +25,8 @@ mod tests {
 
     #[test]
     fn the_date_is_written_as_in_the_recorded_traffic() {
-        let mut date = DateText::default();
-        assert_eq!(date.at(1_796_031_074_484), "Mon, 30 Nov 2026 09:31:14 GMT");
-        assert_eq!(date.at(1_796_031_075_000), "Mon, 30 Nov 2026 09:31:15 GMT");
+        assert_eq!(http_date(1_796_031_074_484), "Mon, 30 Nov 2026 09:31:14 GMT");
+        assert_eq!(http_date(1_796_031_075_000), "Mon, 30 Nov 2026 09:31:15 GMT");
     }
 
     #[test]

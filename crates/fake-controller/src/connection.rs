@@ -1,70 +1,102 @@
 //! Serves requests on one incoming connection until either side closes it. Other modules decide the responses.
 
+use std::error::Error as _;
+use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
+use http_body_util::BodyExt;
+use hyper::body::Incoming;
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Request, Response};
+use hyper_util::rt::{TokioIo, TokioTimer};
 use judge_relay_protocol::heng::signing::BODY_BYTES_MAX;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
-use super::answer::{self, Answer};
-use super::auth;
-use super::clock::DateText;
+use super::answer::Answer;
+use super::clock::http_date;
 use super::config::KeyRole;
-use super::control::{self, Afterwards};
 use super::create::{self, Reply};
-use super::head::{self, Head, Parsed};
+use super::head::{HEAD_MAX, Head};
 use super::journal::RequestRefusal;
-use super::wire::Wire;
 use super::world::{Shared, World};
+use super::{auth, control};
 
-/// How a connection ends.
+/// How a connection ends without a response. This error makes hyper give the stream back.
+#[derive(Debug, thiserror::Error)]
+#[error("the request gets no response")]
 enum End {
     Close,
     Reset,
+    /// It stays open until the client closes it.
     Hang,
 }
 
 /// Serves a connection to its end.
 pub(super) async fn serve(shared: Arc<Shared>, stream: TcpStream) {
     shared.with(|world| world.journal.counters.connections += 1);
-    let mut connection = Connection { wire: Wire::new(stream), date: DateText::default(), served: 0, shared };
-    let end = loop {
-        if let Err(end) = connection.exchange().await {
-            break end;
-        }
-    };
-    match end {
-        End::Close => {}
-        End::Reset => connection.wire.reset(),
-        End::Hang => connection.outlast().await,
+    let connection = Connection { shared, is_used: AtomicBool::new(false) };
+    if let Err(error) = connection.serve(stream).await {
+        log::debug!("a connection to the fake controller failed: {error}");
     }
 }
 
 struct Connection {
     shared: Arc<Shared>,
-    wire: Wire,
-    date: DateText,
-    served: u64,
+    is_used: AtomicBool,
 }
 
 impl Connection {
-    /// One request and its answer.
-    async fn exchange(&mut self) -> Result<(), End> {
-        let head = self.head().await?;
-        if head.expects_continue {
-            self.wire.send(b"HTTP/1.1 100 Continue\r\n\r\n").await.map_err(|_| End::Close)?;
+    async fn serve(&self, mut stream: TcpStream) -> io::Result<()> {
+        stream.set_nodelay(true)?;
+        // Node.js closes an idle connection only after a request, but hyper's timeout would start at once.
+        stream.peek(&mut [0]).await?;
+        let serving = http1::Builder::new()
+            // A request is carried out even if its client has left.
+            .half_close(true)
+            .timer(TokioTimer::new())
+            .header_read_timeout(self.shared.config.timing.idle_close)
+            .max_header_size(HEAD_MAX)
+            .title_case_headers(true)
+            .auto_date_header(false)
+            .serve_connection(TokioIo::new(&mut stream), service_fn(|request| self.exchange(request)));
+        let Err(error) = serving.await else { return Ok(()) };
+        if error.is_parse() {
+            self.shared.change(|world| world.journal.refused(RequestRefusal::Malformed));
         }
-        // What is above the limit is read as well, and thrown away: the client may not listen before it has sent all.
-        let body = self.wire.body(head.framing, BODY_BYTES_MAX, None).await.map_err(|_| End::Close)?;
-        self.served += 1;
-        if head.path().starts_with(control::PREFIX) {
-            return self.control(&head, &body.bytes).await;
+        let end = error.source().and_then(|cause| cause.downcast_ref::<End>());
+        match end {
+            Some(End::Reset) => stream.set_zero_linger(),
+            Some(End::Hang) => tokio::io::copy(&mut stream, &mut tokio::io::sink()).await.map(drop),
+            Some(End::Close) | None => Ok(()),
+        }
+    }
+
+    async fn exchange(&self, request: Request<Incoming>) -> Result<Response<String>, End> {
+        let is_reused = self.is_used.swap(true, Ordering::Relaxed);
+        if is_reused && self.shared.with(|world| world.switches.create_reset_reused.take(&mut world.random).is_some()) {
+            return Err(End::Reset);
+        }
+        let head = Head::of(&request);
+        let body = read_body(request.into_body()).await.map_err(|_| End::Close)?;
+        let answer = self.answer(&head, &body).await?;
+        answer.into_response(http_date(self.shared.now()), head.keep_alive).map_err(|error| {
+            log::warn!("the fake controller cannot send the response that a switch or directive asks for: {error}");
+            End::Close
+        })
+    }
+
+    async fn answer(&self, head: &Head, body: &[u8]) -> Result<Answer, End> {
+        if head.path.starts_with(control::PREFIX) {
+            return Ok(control::answer(&self.shared, head, body));
         }
         self.shared.with(|world| world.journal.counters.requests += 1);
-        match self.reply(&head, &body.bytes, body.is_cut).await {
+        match self.reply(head, body).await {
             Reply::Answer(answer) => {
                 self.shared.change(|world| world.journal.answered(answer.status));
-                self.answer(&head, &answer).await
+                Ok(answer)
             }
             Reply::Close => Err(End::Close),
             Reply::Reset => Err(End::Reset),
@@ -72,49 +104,14 @@ impl Connection {
         }
     }
 
-    async fn head(&mut self) -> Result<Box<Head>, End> {
-        loop {
-            if self.served > 0 && !self.wire.unread().is_empty() && self.is_reset() {
-                return Err(End::Reset);
-            }
-            match head::parse(self.wire.unread()) {
-                Parsed::Complete(head, used) => {
-                    self.wire.consume(used);
-                    return Ok(head);
-                }
-                Parsed::Malformed => return self.refuse(answer::MALFORMED).await,
-                Parsed::Partial if self.wire.unread().len() > head::HEAD_MAX => {
-                    return self.refuse(answer::HEAD_TOO_LARGE).await;
-                }
-                Parsed::Partial => self.more().await?,
-            }
-        }
-    }
-
-    async fn more(&mut self) -> Result<(), End> {
-        let patience = (self.served > 0).then_some(self.shared.config.timing.idle_close);
-        self.wire.fill_within(patience).await.map_err(|_| End::Close)
-    }
-
-    fn is_reset(&self) -> bool {
-        self.shared.with(|world| world.switches.create_reset_reused.take(&mut world.random).is_some())
-    }
-
-    async fn refuse<T>(&mut self, bytes: &[u8]) -> Result<T, End> {
-        self.shared.change(|world| world.journal.refused(RequestRefusal::Malformed));
-        // The connection ends either way.
-        self.wire.send(bytes).await.map_err(|_| End::Close)?;
-        Err(End::Close)
-    }
-
-    async fn reply(&self, head: &Head, body: &[u8], is_cut: bool) -> Reply {
+    async fn reply(&self, head: &Head, body: &[u8]) -> Reply {
         let route = Route::of(head, &self.shared.config.prefix);
         if route == Route::Judges
             && let Some(answer) = create::in_front(&self.shared, body).await
         {
             return Reply::Answer(answer);
         }
-        if is_cut {
+        if body.len() > BODY_BYTES_MAX {
             return self.refused(RequestRefusal::BodyTooLarge, Answer::too_large());
         }
         let received = match create::receive(head, body) {
@@ -143,31 +140,19 @@ impl Connection {
         self.shared.change(|world| world.journal.refused(refusal));
         Reply::Answer(answer)
     }
+}
 
-    async fn control(&mut self, head: &Head, body: &[u8]) -> Result<(), End> {
-        let (answer, afterwards) = control::answer(&self.shared, head, body);
-        let result = self.answer(head, &answer).await;
-        if let Some(Afterwards::Order(order)) = afterwards
-            && self.shared.orders.send(order).is_err()
+/// Stops keeping a body once it is over the limit, but reads it all: the client may not listen before it has sent all.
+async fn read_body(mut body: Incoming) -> hyper::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    while let Some(frame) = body.frame().await {
+        if let Some(data) = frame?.data_ref()
+            && bytes.len() <= BODY_BYTES_MAX
         {
-            log::debug!("the fake controller is stopping");
-        }
-        result
-    }
-
-    async fn answer(&mut self, head: &Head, answer: &Answer) -> Result<(), End> {
-        let date = self.date.at(self.shared.now());
-        let bytes = answer.bytes(date, head.keep_alive);
-        self.wire.send(&bytes).await.map_err(|_| End::Close)?;
-        if head.keep_alive { Ok(()) } else { Err(End::Close) }
-    }
-
-    /// Sends nothing until the client disconnects.
-    async fn outlast(&mut self) {
-        while self.wire.fill().await.is_ok() {
-            self.wire.consume(self.wire.unread().len());
+            bytes.extend_from_slice(data);
         }
     }
+    Ok(bytes)
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -183,7 +168,7 @@ enum Route {
 impl Route {
     /// As Express routes: in any case, and with or without a slash at the end.
     fn of(head: &Head, prefix: &str) -> Self {
-        let path = head.path();
+        let path = &head.path;
         let rest = match path.get(..prefix.len()) {
             Some(start) if start.eq_ignore_ascii_case(prefix) => &path[prefix.len()..],
             _ => return Route::None,

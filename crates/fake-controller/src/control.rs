@@ -20,37 +20,35 @@ use super::world::Shared;
 /// The beginning of all these paths.
 pub(super) const PREFIX: &str = "/_fake/";
 
-/// What is to be done once the answer is sent.
-pub(super) enum Afterwards {
-    Order(Order),
-}
-
 /// Carries out a request.
-pub(super) fn answer(shared: &Arc<Shared>, head: &Head, body: &[u8]) -> (Answer, Option<Afterwards>) {
-    let route = head.path().strip_prefix(PREFIX).unwrap_or_default();
+pub(super) fn answer(shared: &Arc<Shared>, head: &Head, body: &[u8]) -> Answer {
+    let route = head.path.strip_prefix(PREFIX).unwrap_or_default();
     match (head.method.as_str(), route) {
-        ("GET", "ledger") => (journal(shared), None),
-        ("GET", "switches") => (switches(shared), None),
-        ("PUT", "switches") => (change_switches(shared, body), None),
+        ("GET", "ledger") => journal(shared),
+        ("GET", "switches") => switches(shared),
+        ("PUT", "switches") => change_switches(shared, body),
         ("POST", "keys") => {
             shared.with(|world| world.restore_keys());
-            (Answer::json(200, &json!({})), None)
+            Answer::json(200, &json!({}))
         }
         ("POST", "flush") => match options(body) {
             Ok(flush) => {
                 shared.change(|world| world.forget(flush));
-                (Answer::json(200, &json!(flush)), None)
+                Answer::json(200, &json!(flush))
             }
-            Err(message) => (Answer::bad_request(message), None),
+            Err(message) => Answer::bad_request(message),
         },
         ("POST", "restart") => match options(body) {
             Ok(restart) => {
-                let order = Order::Restart(restart, None);
-                (Answer::json(202, &json!(restart)), Some(Afterwards::Order(order)))
+                // The restart can abort this task only when it yields, and hyper writes the response before that.
+                if shared.orders.send(Order::Restart(restart, None)).is_err() {
+                    log::debug!("the fake controller is stopping");
+                }
+                Answer::json(202, &json!(restart))
             }
-            Err(message) => (Answer::bad_request(message), None),
+            Err(message) => Answer::bad_request(message),
         },
-        _ => (Answer::not_found(&head.method, &head.target), None),
+        _ => Answer::not_found(&head.method, &head.target),
     }
 }
 

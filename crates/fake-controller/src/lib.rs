@@ -10,6 +10,7 @@ mod acceptor;
 mod answer;
 mod auth;
 mod callback_client;
+mod callback_request;
 mod callbacks;
 mod clock;
 mod config;
@@ -26,8 +27,6 @@ mod nonces;
 mod port;
 mod runs;
 mod switches;
-mod target;
-mod wire;
 mod world;
 
 pub use acceptor::Restart;

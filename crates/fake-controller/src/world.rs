@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinSet;
-use tokio::time::Instant;
 
 use super::acceptor::Order;
 use super::auth::KnownKey;
@@ -234,13 +233,5 @@ pub(super) fn report(ended: Result<(), tokio::task::JoinError>) {
         && error.is_panic()
     {
         log::error!("a task of the fake controller panicked: {error}");
-    }
-}
-
-/// When the next thing is due, if anything is.
-pub(super) async fn sleep_until(instant: Option<Instant>) {
-    match instant {
-        Some(instant) => tokio::time::sleep_until(instant).await,
-        None => std::future::pending().await,
     }
 }

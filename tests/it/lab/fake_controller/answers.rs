@@ -35,10 +35,17 @@ fn on_the_wire(record: &str) -> String {
     format!("{}\r\n\r\n{body}", head.replace('\n', "\r\n"))
 }
 
-fn without_date(answer: &str) -> String {
-    let lines: Vec<&str> = answer.split("\r\n").filter(|line| !line.starts_with("Date: ")).collect();
-    assert_eq!(lines.len() + 1, answer.split("\r\n").count(), "one date: {answer}");
-    lines.join("\r\n")
+/// The response without its date, and with the names of its headers in lower case.
+fn comparable(response: &str) -> String {
+    let (head, body) = response.split_once("\r\n\r\n").unwrap();
+    let with_lower_name = |line: &str| match line.split_once(':') {
+        Some((name, value)) => format!("{}:{value}", name.to_lowercase()),
+        None => line.to_owned(),
+    };
+    let lines: Vec<String> =
+        head.split("\r\n").map(with_lower_name).filter(|line| !line.starts_with("date:")).collect();
+    assert_eq!(lines.len() + 1, head.lines().count(), "one date: {response}");
+    format!("{}\r\n\r\n{body}", lines.join("\r\n"))
 }
 
 fn at_the_recorded_time(config: Config) -> FakeController {
@@ -54,7 +61,7 @@ async fn every_recorded_request_gets_the_recorded_answer() {
     for connection in 1..=8 {
         let (request, answer) = recorded(connection);
         let given = exchange(controller.address(), request).await;
-        assert_eq!(without_date(&given), without_date(&answer), "connection {connection}");
+        assert_eq!(comparable(&given), comparable(&answer), "connection {connection}");
         assert!(given.contains("\r\nDate: Mon, 30 Nov 2026 09:3"), "{given}");
     }
     let journal = controller.journal();
@@ -201,12 +208,22 @@ async fn exactly_the_limit_passes_and_one_byte_more_does_not() {
 }
 
 #[actix_web::test]
+async fn a_head_may_have_16_kib() {
+    let controller = start(accepting());
+    let head = |padding: usize| format!("GET /c/v1 HTTP/1.1\r\nPadding: {}\r\n\r\n", "x".repeat(padding));
+    for (size, expected) in [(16_384, 200), (16_385, 431)] {
+        assert_eq!(status(controller.address(), head(size - head(0).len())).await, Some(expected), "{size}");
+    }
+}
+
+#[actix_web::test]
 async fn what_is_no_http_ends_the_connection_and_what_is_no_json_names_the_place() {
     let controller = start(accepting());
     let mut client = Client::connect(controller.address()).await;
     client.send("hello\r\n\r\n").await;
-    assert_eq!(client.try_answer().await.as_deref(), Some("HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n"));
+    assert_eq!(client.answer().await, "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
     assert_eq!(client.try_answer().await, None);
+    assert_eq!(controller.journal().counters.refusals.get(&RequestRefusal::Malformed), Some(&1));
     let head = "POST /c/v1/judges HTTP/1.1\r\nContent-Type: application/json\r\nContent-Length: 7\r\n\r\n";
     for (body, message) in [
         ("{\"a\":x}", "Unexpected token x in JSON at position 5"),

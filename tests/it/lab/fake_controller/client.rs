@@ -1,5 +1,6 @@
 //! A client of the fake that speaks raw HTTP, so that every byte is seen.
 
+use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -29,6 +30,13 @@ impl Client {
     /// The next answer.
     pub async fn answer(&mut self) -> String {
         self.try_answer().await.expect("an answer was expected")
+    }
+
+    /// Waits for the end of the connection, which must send nothing more. A reset is an error, and a close is not.
+    pub async fn end(&mut self) -> Result<(), ErrorKind> {
+        let read = tokio::time::timeout(PATIENCE, self.stream.read(&mut [0])).await.expect("an end was expected");
+        assert_eq!(read.map_err(|error| error.kind())?, 0, "the connection has sent more");
+        Ok(())
     }
 
     /// The next answer; none when the connection is closed or reset first.

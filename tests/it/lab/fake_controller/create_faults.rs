@@ -1,8 +1,11 @@
 //! The switches of job creation and of authentication.
 
+use std::io::ErrorKind;
+
 use judge_relay_fake_controller::{
     CallbackOutcome, CreateAnswer, Journal, LoseAnswer, OrphanAnswer, StatusAnswer, Switch, When,
 };
+use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
 use super::client::{Client, exchange, job, status, status_of};
@@ -69,11 +72,36 @@ async fn an_answer_that_never_comes_leaves_the_connection_open() {
     client.send(job(&sink, "a", "")).await;
     assert_eq!(sink.next_bodies(3).await[2].1, ACCEPTED);
     assert!(is_silent(&client.stream));
+    client.stream.shutdown().await.unwrap();
+    assert_eq!(client.end().await, Ok(()), "the fake frees the connection when its client leaves");
+}
+
+#[actix_web::test]
+async fn a_reset_differs_from_a_close() {
+    let controller = start(accepting());
+    let sink = Sink::agreeing();
+    for (how, end) in [(LoseAnswer::Close, Ok(())), (LoseAnswer::Reset, Err(ErrorKind::ConnectionReset))] {
+        controller.set(|switches| switches.create_lose_answer = When::Next(1).with(how));
+        let mut client = Client::connect(controller.address()).await;
+        client.send(job(&sink, "a", "")).await;
+        assert_eq!(client.end().await, end);
+    }
+}
+
+#[actix_web::test]
+async fn a_delayed_request_outlives_its_client() {
+    let controller = start(accepting());
+    let sink = Sink::agreeing();
+    controller.set(|switches| switches.create_delay = When::Next(1).with(0.05));
+    let mut client = Client::connect(controller.address()).await;
+    client.send(job(&sink, "a", "")).await;
+    client.stream.shutdown().await.unwrap();
+    assert_eq!(status_of(&client.answer().await), 201);
 }
 
 fn is_silent(stream: &TcpStream) -> bool {
     let mut byte = [0];
-    matches!(stream.try_read(&mut byte), Err(error) if error.kind() == std::io::ErrorKind::WouldBlock)
+    matches!(stream.try_read(&mut byte), Err(error) if error.kind() == ErrorKind::WouldBlock)
 }
 
 #[actix_web::test]
@@ -116,7 +144,7 @@ async fn a_controller_that_is_down_refuses_connections_and_comes_back_at_the_sam
     controller.go_down().await;
     assert_eq!(client.try_answer().await, None);
     let refused = TcpStream::connect(controller.address()).await.unwrap_err();
-    assert_eq!(refused.kind(), std::io::ErrorKind::ConnectionRefused);
+    assert_eq!(refused.kind(), ErrorKind::ConnectionRefused);
     controller.come_up().await;
     assert_eq!(status(controller.address(), job(&sink, "b", "")).await, Some(201));
 }
@@ -130,7 +158,7 @@ async fn a_reused_connection_is_reset_and_nothing_is_created() {
     client.send(job(&sink, "a", "")).await;
     assert_eq!(status_of(&client.answer().await), 201);
     client.send(job(&sink, "b", "")).await;
-    assert_eq!(client.try_answer().await, None);
+    assert_eq!(client.end().await, Err(ErrorKind::ConnectionReset));
     assert_eq!(controller.journal().counters.created, 1);
 }
 

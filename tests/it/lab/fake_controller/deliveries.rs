@@ -216,10 +216,11 @@ async fn the_fast_clock_spares_a_callback_in_flight() {
 async fn what_can_never_be_sent_is_tried_for_ever() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
-    for url in ["example.com", "https://example.com", "http://example.com/中"] {
+    let address = sink.address();
+    for url in [address.to_string(), format!("https://{address}"), format!("http://{address}/中")] {
         let body = job_body(sink.address(), "a", "", 1, "all");
         let finish = format!("http://{}", sink.address());
-        let request = Request::new(body.replace(&finish, url));
+        let request = Request::new(body.replace(&finish, &url));
         assert_eq!(status(controller.address(), request.signed()).await, Some(201));
     }
     let tried_again =
