@@ -68,7 +68,7 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
         "Redis is spoken in the streams only",
     ),
     ("bb8_redis::", &["crates/stream/src/"], "Redis is spoken in the streams only"),
-    // The self-test, the health check, the demo, the bench and the drills are clients of this service.
+    // The self-test, the health checks, the demo, the bench and the drills are clients of this service.
     (
         "trusted_client(",
         &[
@@ -76,6 +76,7 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
             "crates/controller/",
             "crates/operations/src/delivery/self_test.rs",
             "src/commands/health.rs",
+            "crates/stack/src/probe.rs",
             "crates/operations/src/common/api_client.rs",
         ],
         "the controller is called in one place",

@@ -9,7 +9,7 @@ use anyhow::{Context, ensure};
 use judge_relay_lab::drill::fail_actor;
 use judge_relay_operations::operator::actor_jobs::ActorJob;
 use judge_relay_stack::PrivateStack;
-use judge_relay_stack::replica::is_ready;
+use judge_relay_stack::probe::is_ready;
 use judge_relay_store::Pool;
 use judge_relay_store::delivery::instances::actors::{self, ActorAction, CommandRequest};
 use serde::Serialize;

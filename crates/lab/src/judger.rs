@@ -10,7 +10,8 @@ use judge_relay_fake_controller::Config as FakeConfig;
 use tempfile::TempDir;
 
 use crate::ports::free_port;
-use crate::replica::{Replica, is_ready};
+use crate::probe::is_ready;
+use crate::replica::Replica;
 use crate::spawning::SpawningThread;
 
 /// Long enough for the tests of all languages on a busy machine.

@@ -13,4 +13,4 @@ pub mod variables;
 pub mod workload;
 
 pub use judge_relay_stack::{ports, stores};
-use judge_relay_stack::{replica, spawning};
+use judge_relay_stack::{probe, replica, spawning};

@@ -7,6 +7,7 @@ mod liveness;
 pub mod local_sandbox;
 mod parts;
 pub mod ports;
+pub mod probe;
 pub mod replica;
 pub mod settings;
 pub mod spawning;

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use tokio::time::timeout;
 
-use crate::replica::{Replica, get};
+use crate::probe::get;
+use crate::replica::Replica;
 
 const FROZEN_AFTER: Duration = Duration::from_secs(60);
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
@@ -24,7 +25,7 @@ impl Liveness {
     /// `pause` is the time since the last call.
     pub(crate) async fn kill_if_frozen(&mut self, process: Option<(&mut Replica, SocketAddr)>, pause: Duration) {
         let Some((process, address)) = process else { return };
-        let responds = async { get(address, "/healthz").await.is_ok_and(|response| response.starts_with(b"HTTP/")) };
+        let responds = async { get(address, "/healthz").await.is_ok() };
         if self.is_frozen(process.process_id(), pause, responds).await {
             log::error!("{} has not responded for {} s; restarting it", process.name(), FROZEN_AFTER.as_secs());
             if let Err(error) = process.kill() {

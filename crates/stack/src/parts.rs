@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
-use std::{env, io, thread};
+use std::{env, thread};
 
 use anyhow::{Context, bail};
 use tokio::time::timeout;
@@ -16,7 +16,8 @@ use tokio::time::timeout;
 use crate::folder::{POSTGRES, REDIS};
 use crate::liveness::Liveness;
 use crate::ports::free_port;
-use crate::replica::{Replica, is_ready};
+use crate::probe::is_ready;
+use crate::replica::Replica;
 use crate::spawning::SpawningThread;
 use crate::stores::{Listen, PrivatePostgres, PrivateRedis, StoreOptions};
 use crate::{DATA_VARIABLE, DataFolder, Variables};
@@ -261,7 +262,11 @@ fn spawn(name: &str, command: &str, variables: Variables) -> anyhow::Result<Repl
 }
 
 /// Asks `/readyz` until the result is enough. There is no limit: a migration may be long, and the log says what waits.
-fn wait_for(process: &mut Replica, address: SocketAddr, is_enough: fn(io::Result<bool>) -> bool) -> anyhow::Result<()> {
+fn wait_for(
+    process: &mut Replica,
+    address: SocketAddr,
+    is_enough: fn(anyhow::Result<bool>) -> bool,
+) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     while !runtime.block_on(async { timeout(PROBE_LIMIT, is_ready(address)).await }).is_ok_and(is_enough) {
         if let Some(exit) = process.unexpected_exit() {

@@ -2,7 +2,6 @@
 
 use std::fs::OpenOptions;
 use std::io;
-use std::net::SocketAddr;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::PathBuf;
 use std::process::{Child, Stdio};
@@ -11,8 +10,6 @@ use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context, bail, ensure};
 use rustix::process::{Pid, Signal, kill_process};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 
 use super::spawning::SpawningThread;
 use super::stores::ends_with_owner;
@@ -187,18 +184,4 @@ impl Drop for Replica {
             log::warn!("{} may still run: {error}", self.name);
         }
     }
-}
-
-/// Whether a replica or a judger answers 200 at `/readyz`.
-pub async fn is_ready(address: SocketAddr) -> io::Result<bool> {
-    Ok(get(address, "/readyz").await?.starts_with(b"HTTP/1.1 200"))
-}
-
-/// The whole response, with its head.
-pub(crate) async fn get(address: SocketAddr, path: &str) -> io::Result<Vec<u8>> {
-    let mut stream = TcpStream::connect(address).await?;
-    stream.write_all(format!("GET {path} HTTP/1.1\r\nHost: front\r\nConnection: close\r\n\r\n").as_bytes()).await?;
-    let mut response = Vec::new();
-    stream.read_to_end(&mut response).await?;
-    Ok(response)
 }

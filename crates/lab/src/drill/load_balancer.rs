@@ -11,7 +11,7 @@ use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
-use crate::replica::is_ready;
+use crate::probe::is_ready;
 
 /// For a replica that is not ready.
 const PROBE_EVERY: Duration = Duration::from_millis(100);

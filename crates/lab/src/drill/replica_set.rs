@@ -17,7 +17,8 @@ use super::run::DrillParameters;
 use super::status_reader::StatusReader;
 use super::waiting::PATIENCE;
 use crate::ports::free_port;
-use crate::replica::{Replica, is_ready};
+use crate::probe::is_ready;
+use crate::replica::Replica;
 use crate::spawning::SpawningThread;
 use crate::variables::variables_for;
 

@@ -14,8 +14,6 @@ use judge_relay_store::Pool;
 use judge_relay_store::delivery::instances::actors as store;
 use judge_relay_store::delivery::instances::actors::{ActorAction, CommandRequest, IssueOutcome};
 use serde::{Deserialize, Serialize};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 use tokio::sync::watch;
 use uuid::Uuid;
 
@@ -29,6 +27,7 @@ use super::run::DrillParameters;
 use super::speed::MissedLimit;
 use super::waiting::PATIENCE;
 use super::watch::{Seen, Watcher};
+use crate::probe;
 
 /// Shorter than in production, where a drill would wait for a minute each time; it is part of what is measured.
 const HANG_AFTER: Duration = Duration::from_secs(6);
@@ -259,12 +258,7 @@ impl Status {
 
 /// Asks the process directly, because its report in PostgreSQL is half a second old.
 async fn look(address: SocketAddr, actor: &str) -> anyhow::Result<Status> {
-    let mut stream = TcpStream::connect(address).await?;
-    stream.write_all(b"GET /readyz HTTP/1.1\r\nHost: drill\r\nConnection: close\r\n\r\n").await?;
-    let mut answer = Vec::new();
-    tokio::time::timeout(PATIENCE, stream.read_to_end(&mut answer)).await??;
-    let body = answer.windows(4).position(|window| window == b"\r\n\r\n").context("no answer")? + 4;
-    let readiness: Readiness = serde_json::from_slice(&answer[body..])?;
+    let readiness: Readiness = serde_json::from_slice(probe::get(address, "/readyz").await?.body())?;
     readiness.actors.into_iter().find(|status| status.name == actor).context("the replica has no such actor")
 }
 
