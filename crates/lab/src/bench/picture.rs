@@ -1,6 +1,6 @@
 //! Draws curves as self-contained SVG, with one panel for throughput and one for latency.
 
-use std::fmt::Write as _;
+use maud::{Markup, html};
 
 use super::curve::{Curve, Point};
 use super::report::print;
@@ -22,63 +22,46 @@ const STYLE: &str = "text{font:13px system-ui,sans-serif;fill:#222}.title{font-w
 pub(super) fn svg(curve: &Curve) -> String {
     let height = TOP + PANEL + GAP + PANEL + BOTTOM;
     let [rate, wait] = curve.axis.measures();
-    let label = escaped(curve.axis.label());
+    let label = curve.axis.label();
     let describe =
         |point: &Point| format!("{}: {} and {}", print(point.size), print(point.per_second), print(point.p99_ms));
     let points: Vec<String> = curve.points.iter().map(describe).collect();
-    let mut picture = String::new();
-    // Writing into a string cannot fail.
-    write!(
-        picture,
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WIDTH} {height}\" role=\"img\" aria-labelledby=\"title description\">\n\
-         <title id=\"title\">{rate} and {wait}, by {label}</title>\n<desc id=\"description\">{}</desc>\n<style>{STYLE}</style>\n\
-         <rect width=\"{WIDTH}\" height=\"{height}\" fill=\"#fff\"/>\n",
-        escaped(&points.join("; "))
-    )
-    .ok();
-    panel(&mut picture, curve, TOP, rate, "per-second", |point| point.per_second);
-    panel(&mut picture, curve, TOP + PANEL + GAP, wait, "p99", |point| point.p99_ms);
-    let (middle, below) = (WIDTH / 2.0, height - 10.0);
-    writeln!(picture, "<text x=\"{middle}\" y=\"{below}\" text-anchor=\"middle\">{label}</text>\n</svg>").ok();
-    picture
+    let picture = html! {
+        svg xmlns="http://www.w3.org/2000/svg" viewBox={ "0 0 " (WIDTH) " " (height) }
+            role="img" aria-labelledby="title description" {
+            title #title { (rate) " and " (wait) ", by " (label) }
+            desc #description { (points.join("; ")) }
+            style { (STYLE) }
+            rect width=(WIDTH) height=(height) fill="#fff" {}
+            (panel(curve, TOP, rate, "per-second", |point| point.per_second))
+            (panel(curve, TOP + PANEL + GAP, wait, "p99", |point| point.p99_ms))
+            text x=(WIDTH / 2.0) y=(height - 10.0) text-anchor="middle" { (label) }
+        }
+    };
+    picture.into_string()
 }
 
-fn panel(picture: &mut String, curve: &Curve, top: f64, title: &str, class: &str, value: fn(&Point) -> f64) {
+fn panel(curve: &Curve, top: f64, title: &str, class: &str, value: fn(&Point) -> f64) -> Markup {
     let most = curve.points.iter().map(value).fold(0.0, f64::max);
     let step = round_step(most / f64::from(LINES));
-    let y = |value: f64| top + PANEL - value / (step * f64::from(LINES)) * PANEL;
+    let y = |value: f64| format!("{:.1}", top + PANEL - value / (step * f64::from(LINES)) * PANEL);
     let places = curve.points.len().saturating_sub(1).max(1) as f64;
-    let x = |index: usize| LEFT + 30.0 + index as f64 / places * (WIDTH - LEFT - RIGHT - 60.0);
-    writeln!(picture, "<text class=\"title\" x=\"{LEFT}\" y=\"{}\">{}</text>", top - 22.0, escaped(title)).ok();
-    for line in 0..=LINES {
-        let (value, class) = (step * f64::from(line), if line == 0 { "zero" } else { "grid" });
-        let (height, right) = (y(value), WIDTH - RIGHT);
-        writeln!(
-            picture,
-            "<line class=\"{class}\" x1=\"{LEFT}\" x2=\"{right}\" y1=\"{height:.1}\" y2=\"{height:.1}\"/>\
-             <text class=\"axis\" x=\"{}\" y=\"{:.1}\" text-anchor=\"end\">{}</text>",
-            LEFT - 8.0,
-            height + 4.0,
-            print(value)
-        )
-        .ok();
-    }
-    let place = |(index, point): (usize, &Point)| format!("{:.1},{:.1}", x(index), y(value(point)));
-    let line: Vec<String> = curve.points.iter().enumerate().map(place).collect();
-    writeln!(picture, "<polyline class=\"{class}\" style=\"fill:none\" points=\"{}\"/>", line.join(" ")).ok();
-    for (index, point) in curve.points.iter().enumerate() {
-        let (x, height) = (x(index), y(value(point)));
-        writeln!(
-            picture,
-            "<circle class=\"{class}\" cx=\"{x:.1}\" cy=\"{height:.1}\" r=\"4\"/>\
-             <text x=\"{x:.1}\" y=\"{:.1}\" text-anchor=\"middle\">{}</text>\
-             <text class=\"axis\" x=\"{x:.1}\" y=\"{:.1}\" text-anchor=\"middle\">{}</text>",
-            height - 9.0,
-            print(value(point)),
-            top + PANEL + 18.0,
-            print(point.size)
-        )
-        .ok();
+    let x = |index: usize| format!("{:.1}", LEFT + 30.0 + index as f64 / places * (WIDTH - LEFT - RIGHT - 60.0));
+    let place = |(index, point): (usize, &Point)| format!("{},{}", x(index), y(value(point)));
+    let corners: Vec<String> = curve.points.iter().enumerate().map(place).collect();
+    html! {
+        text.title x=(LEFT) y=(top - 22.0) { (title) }
+        @for line in 0..=LINES {
+            @let level = step * f64::from(line);
+            line.(if line == 0 { "zero" } else { "grid" }) x1=(LEFT) x2=(WIDTH - RIGHT) y1=(y(level)) y2=(y(level)) {}
+            text.axis x=(LEFT - 8.0) y=(y(level)) dy="4" text-anchor="end" { (print(level)) }
+        }
+        polyline class=(class) style="fill:none" points=(corners.join(" ")) {}
+        @for (index, point) in curve.points.iter().enumerate() {
+            circle class=(class) cx=(x(index)) cy=(y(value(point))) r="4" {}
+            text x=(x(index)) y=(y(value(point))) dy="-9" text-anchor="middle" { (print(value(point))) }
+            text.axis x=(x(index)) y=(top + PANEL + 18.0) text-anchor="middle" { (print(point.size)) }
+        }
     }
 }
 
@@ -90,10 +73,6 @@ fn round_step(least: f64) -> f64 {
     let power = 10_f64.powf(least.log10().floor());
     let step = [1.0, 2.0, 2.5, 5.0].into_iter().map(|factor| factor * power).find(|step| *step >= least);
     step.unwrap_or(10.0 * power)
-}
-
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The report as one page that needs nothing else: plain HTML, no script.
 
-use std::fmt::Write as _;
+use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::report::{COLUMNS, DrillReport, DrillRunReport};
 
@@ -17,131 +17,123 @@ details { border-top: 1px solid var(--line); padding: .6rem 0 } summary { cursor
 
 /// The whole page.
 pub(super) fn page(report: &DrillRunReport) -> String {
-    let mut page = String::new();
-    let (class, word) = outcome(report.ok);
     let title = format!("judge-relay {}: failure drills", report.version);
-    let machine = format!(
-        "{} UTC, {} build, {} cores, one machine for everything: stores, controller, replicas and load.",
-        report.made_at, report.profile, report.cores
-    );
-    // Writing into a string cannot fail.
-    write!(
-        page,
-        "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">\
-         <title>{title}</title><style>{STYLE}</style></head><body>\n<h1>{title}</h1>\n<p class=\"small\">{machine}</p>\n\
-         <p class=\"{class}\">{word}</p>\n",
-    )
-    .ok();
-    sums(&mut page, report);
-    summary(&mut page, report);
-    page.push_str(
-        "<p class=\"small\">Lost: promised by a 202, or in the tables, and without an end. Doubled: an effect that was made more often than once. \
-         Judged again: jobs that the judge got beyond those that were asked for; at-least-once delivery allows them. Recovery: from the end \
-         of the last fault to the last verdict.</p>\n",
-    );
-    for why in &report.left_out {
-        writeln!(page, "<p>Not run: {}</p>", escaped(why)).ok();
-    }
-    report.drills.iter().for_each(|drill| section(&mut page, drill));
-    page.push_str("</body></html>\n");
-    page
+    let page = html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width";
+                title { (title) }
+                style { (PreEscaped(STYLE)) }
+            }
+            body {
+                h1 { (title) }
+                p.small {
+                    (report.made_at) " UTC, " (report.profile) " build, " (report.cores) " cores, "
+                    "one machine for everything: stores, controller, replicas and load."
+                }
+                (outcome(report.ok))
+                (sums(report))
+                (summary(report))
+                @for why in &report.left_out { p { "Not run: " (why) } }
+                @for drill in &report.drills { (section(drill)) }
+            }
+        }
+    };
+    page.into_string()
 }
 
-fn outcome(ok: bool) -> (&'static str, &'static str) {
-    if ok { ("clean", "Everything is as promised.") } else { ("failed", "Something is not as promised.") }
+fn outcome(ok: bool) -> Markup {
+    html! {
+        @if ok { p.clean { "Everything is as promised." } } @else { p.failed { "Something is not as promised." } }
+    }
 }
 
 /// What all drills together have shown.
-fn sums(page: &mut String, report: &DrillRunReport) {
+fn sums(report: &DrillRunReport) -> Markup {
     let sum = |of: fn(&DrillReport) -> u64| report.drills.iter().map(of).sum::<u64>();
-    let sums = [
-        ("submissions", sum(|drill| drill.submissions)),
-        ("faults injected", sum(|drill| drill.faults.len() as u64)),
-        ("lost", sum(|drill| drill.lost)),
-        ("doubled", sum(|drill| drill.doubled)),
-    ];
-    let items: String = sums.iter().map(|(name, sum)| format!("<li><b>{sum}</b>{name}</li>")).collect();
-    writeln!(page, "<ul class=\"sums\">{items}</ul>").ok();
+    html! {
+        ul.sums {
+            li { b { (sum(|drill| drill.submissions)) } "submissions" }
+            li { b { (sum(|drill| drill.faults.len() as u64)) } "faults injected" }
+            li { b { (sum(|drill| drill.lost)) } "lost" }
+            li { b { (sum(|drill| drill.doubled)) } "doubled" }
+        }
+    }
 }
 
-fn summary(page: &mut String, report: &DrillRunReport) {
-    let heads: String = COLUMNS.iter().map(|(heading, _)| format!("<th scope=\"col\">{heading}</th>")).collect();
-    writeln!(page, "<div class=\"scroll\"><table><thead><tr>{heads}</tr></thead><tbody>").ok();
-    for drill in &report.drills {
-        let cells = COLUMNS.iter().skip(1).map(|(_, cell)| format!("<td>{}</td>", escaped(&cell(drill))));
-        let name = format!("<td><a href=\"#{0}\">{0}</a></td>", drill.drill);
-        writeln!(page, "<tr class=\"{}\">{name}{}</tr>", outcome(drill.ok).0, cells.collect::<String>()).ok();
+fn summary(report: &DrillRunReport) -> Markup {
+    html! {
+        div.scroll {
+            table {
+                thead { tr { @for (heading, _) in COLUMNS { th scope="col" { (heading) } } } }
+                @for drill in &report.drills {
+                    tr class=(if drill.ok { "clean" } else { "failed" }) {
+                        td { a href={ "#" (drill.drill) } { (drill.drill) } }
+                        @for (_, cell) in &COLUMNS[1..] { td { (cell(drill)) } }
+                    }
+                }
+            }
+        }
+        p.small {
+            "Lost: promised by a 202, or in the tables, and without an end. "
+            "Doubled: an effect that was made more often than once. "
+            "Judged again: jobs that the judge got beyond those that were asked for; "
+            "at-least-once delivery allows them. "
+            "Recovery: from the end of the last fault to the last verdict."
+        }
     }
-    page.push_str("</tbody></table></div>\n");
 }
 
-fn section(page: &mut String, drill: &DrillReport) {
-    let (class, word) = outcome(drill.ok);
-    write!(
-        page,
-        "<details id=\"{0}\"{1}>\n<summary><h2>{0}</h2> {2}</summary>\n<p>{3}</p>\n<p class=\"{class}\">{word}</p>\n\
-         <p>Seed {4}, {5} replicas, {6} submissions, {7} judged, {8} parked.</p>\n",
-        drill.drill,
-        if drill.ok { "" } else { " open" },
-        escaped(drill.boundary),
-        escaped(drill.what),
-        drill.seed,
-        drill.replicas,
-        drill.submissions,
-        drill.judged,
-        drill.parked,
-    )
-    .ok();
-    if !drill.violations.is_empty() {
-        let items: String = drill.violations.iter().map(|text| format!("<li>{}</li>\n", escaped(text))).collect();
-        write!(page, "<h3>What is wrong</h3>\n<ul>\n{items}</ul>\n").ok();
+fn section(drill: &DrillReport) -> Markup {
+    html! {
+        details id=(drill.drill) open[!drill.ok] {
+            summary { h2 { (drill.drill) } " " (drill.boundary) }
+            p { (drill.what) }
+            (outcome(drill.ok))
+            p {
+                "Seed " (drill.seed) ", " (drill.replicas) " replicas, " (drill.submissions) " submissions, "
+                (drill.judged) " judged, " (drill.parked) " parked."
+            }
+            @if !drill.violations.is_empty() {
+                h3 { "What is wrong" }
+                ul { @for violation in &drill.violations { li { (violation) } } }
+            }
+            @for run in &drill.repeated_runs { p { "Repeated: " (run) } }
+            @if let Some(logs) = &drill.logs { p { "Logs of the replicas: " code { (logs) } } }
+            (measurements(drill))
+        }
     }
-    for run in &drill.repeated_runs {
-        writeln!(page, "<p>Repeated: {}</p>", escaped(&run.to_string())).ok();
-    }
-    if let Some(logs) = &drill.logs {
-        writeln!(page, "<p>Logs of the replicas: <code>{}</code></p>", escaped(logs)).ok();
-    }
-    if !drill.recoveries.is_empty() {
-        let row =
-            |cells: [String; 4]| format!("<tr><td>{}</td></tr>\n", cells.map(|cell| escaped(&cell)).join("</td><td>"));
-        let rows: String = super::restart::table(&drill.recoveries).into_iter().map(row).collect();
-        write!(
-            page,
-            "<h3>Seconds until an actor works again</h3>\n<table><thead><tr><th>actor</th><th>after a panic</th><th>a stop</th><th>a hang</th></tr></thead>\
-             <tbody>\n{rows}</tbody></table>\n"
-        )
-        .ok();
-    }
-    if !drill.figures.is_empty() {
-        let row = |figure: &super::report::DrillFigure| {
-            format!("<tr><td>{}</td><td>{} {}</td></tr>\n", escaped(&figure.name), figure.value, figure.unit)
-        };
-        let rows: String = drill.figures.iter().map(row).collect();
-        write!(page, "<h3>Measured</h3>\n<table class=\"left\"><tbody>\n{rows}</tbody></table>\n").ok();
-    }
-    if !drill.faults.is_empty() {
-        let row = |fault: &super::report::Injected| {
-            format!(
-                "<tr><td>{:.1} s</td><td>{}</td><td>{}</td></tr>\n",
-                fault.at_seconds,
-                fault.judged,
-                escaped(&fault.what)
-            )
-        };
-        let rows: String = drill.faults.iter().map(row).collect();
-        write!(
-            page,
-            "<h3>Faults</h3>\n<div class=\"scroll\"><table class=\"left\"><thead><tr><th>at</th><th>judged by then</th><th>what</th></tr></thead>\
-             <tbody>\n{rows}</tbody></table></div>\n"
-        )
-        .ok();
-    }
-    page.push_str("</details>\n");
 }
 
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+fn measurements(drill: &DrillReport) -> Markup {
+    html! {
+        @if !drill.recoveries.is_empty() {
+            h3 { "Seconds until an actor works again" }
+            table {
+                thead { tr { th { "actor" } th { "after a panic" } th { "a stop" } th { "a hang" } } }
+                @for row in super::restart::table(&drill.recoveries) { tr { @for cell in row { td { (cell) } } } }
+            }
+        }
+        @if !drill.figures.is_empty() {
+            h3 { "Measured" }
+            table.left {
+                @for figure in &drill.figures { tr { td { (figure.name) } td { (figure.value) " " (figure.unit) } } }
+            }
+        }
+        @if !drill.faults.is_empty() {
+            h3 { "Faults" }
+            div.scroll {
+                table.left {
+                    thead { tr { th { "at" } th { "judged by then" } th { "what" } } }
+                    @for fault in &drill.faults {
+                        tr { td { (format!("{:.1} s", fault.at_seconds)) } td { (fault.judged) } td { (fault.what) } }
+                    }
+                }
+            }
+        }
+    }
 }
 
 #[cfg(test)]
