@@ -2,35 +2,29 @@
 
 use std::collections::BTreeSet;
 
+use proc_macro2::{TokenStream, TokenTree};
+use syn::Lit;
+
 use super::{PRODUCT, assert_none, files, sources};
 
 /// What has no messages of the service.
 const ELSEWHERE: [&str; 3] = ["crates/lab/", "crates/fake-controller/", "crates/dashboard/src/translations/"];
 
 /// The string literals of Rust code, with `{}` for each placeholder.
-fn literals(code: &str) -> Vec<String> {
-    let (mut rest, mut found) = (code, Vec::new());
-    while let Some(first) = rest.chars().next() {
-        let skipped = [("//", "\n"), ("r#\"", "\"#"), ("'\"", "'"), ("'\\\"", "'")];
-        if let Some((inside, end)) = skipped.iter().find_map(|(start, end)| Some((rest.strip_prefix(start)?, *end))) {
-            rest = inside.split_once(end).map_or("", |(_, after)| after);
-            continue;
-        }
-        let mut characters = rest[first.len_utf8()..].chars();
-        if first == '"' {
-            let mut literal = String::new();
-            while let Some(next) = characters.next().filter(|next| *next != '"') {
-                match next {
-                    '\\' if characters.as_str().starts_with('\n') => {
-                        characters = characters.as_str().trim_start().chars()
-                    }
-                    '\\' => literal.extend(characters.next()),
-                    other => literal.push(other),
+fn literals(code: TokenStream) -> Vec<String> {
+    let mut found = Vec::new();
+    for (position, token) in code.into_iter().enumerate() {
+        match token {
+            // A documentation comment arrives as `#[doc = "text"]`.
+            TokenTree::Ident(name) if position == 0 && name == "doc" => break,
+            TokenTree::Group(group) => found.extend(literals(group.stream())),
+            TokenTree::Literal(literal) => {
+                if let Lit::Str(text) = Lit::new(literal) {
+                    found.push(with_plain_placeholders(&text.value()));
                 }
             }
-            found.push(with_plain_placeholders(&literal));
+            _ => {}
         }
-        rest = characters.as_str();
     }
     found
 }
@@ -58,7 +52,7 @@ fn every_translated_message_is_still_worded_so() {
     let code: Vec<String> = files_with_messages
         .map(|(_, text)| text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default().to_owned())
         .collect();
-    let messages: BTreeSet<String> = code.iter().flat_map(|text| literals(text)).collect();
+    let messages: BTreeSet<String> = code.iter().flat_map(|text| literals(text.parse().unwrap())).collect();
     let scripts = files("crates/dashboard/src/assets", "js");
     let (mut problems, mut count) = (Vec::new(), 0);
     for (path, text) in files("crates/dashboard/src/translations", "tsv") {
@@ -85,8 +79,8 @@ fn every_translated_message_is_still_worded_so() {
 
 #[test]
 fn a_changed_or_added_word_is_noticed() {
-    let code = "// \"no\"\nf('\"', \"must have \\\n    {max:?} \\\"bytes\\\"\")";
-    assert_eq!(literals(code), ["must have {} \"bytes\""]);
+    let code = "/// \"no\"\nf('\"', \"must have \\\n    {max:?} \\\"bytes\\\"\")";
+    assert_eq!(literals(code.parse().unwrap()), ["must have {} \"bytes\""]);
     assert!(fits("must have {} bytes", "must have {} bytes") && fits("{} of {} is {}", "one of two is long"));
     for reworded in ["must hold {} bytes", "must have {} bytes; shorten it", "it must have {} bytes"] {
         assert!(!fits("must have {} bytes", reworded), "{reworded}");
