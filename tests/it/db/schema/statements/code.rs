@@ -1,152 +1,174 @@
-//! Finds brackets, functions and variables in the store's Rust source.
+//! Finds the calls and functions in the store's Rust source, and what their arguments and results are made of.
 
+use std::collections::HashMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
+use std::rc::Rc;
 
-use regex::{Captures, Regex};
+use proc_macro2::TokenTree;
+use syn::parse::{ParseStream, Parser};
+use syn::spanned::Spanned;
+use syn::visit::{self, Visit};
+use syn::{Expr, FnArg, Ident, Pat};
 
-static COMMENT_OR_LITERAL: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"(?s)//[^\n]*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)'"#).unwrap());
-static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\(?:\n\s*|(.))").unwrap());
-static FUNCTION: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\bfn (\w+)[^(]*\(").unwrap());
-static DEFINITION: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\b(?:let|const) (\w+)[^=;]*=").unwrap());
-
-/// A source file.
-pub struct Module {
-    pub path: PathBuf,
-    text: String,
-    /// The text with spaces in place of its comments and the contents of its literals.
-    masked: String,
-}
-
-impl Module {
-    pub fn read_all(folder: &Path) -> Vec<Module> {
-        let mut modules = Vec::new();
-        for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
-            if path.is_dir() {
-                modules.extend(Module::read_all(&path));
-            } else if path.extension().is_some_and(|extension| extension == "rs") {
-                let text = fs::read_to_string(&path).unwrap();
-                let mask = |found: &Captures<'_>| match &found[0] {
-                    string if string.starts_with('"') => format!("\"{}\"", " ".repeat(string.len() - 2)),
-                    other => " ".repeat(other.len()),
-                };
-                let masked = COMMENT_OR_LITERAL.replace_all(&text, mask).into_owned();
-                modules.push(Module { path, text, masked });
-            }
-        }
-        modules
-    }
-
-    pub fn code(&self) -> Code<'_> {
-        Code { module: self, start: 0, end: self.text.len() }
-    }
-}
-
-/// A part of a source file.
-#[derive(Clone, Copy)]
-pub struct Code<'a> {
-    pub module: &'a Module,
-    pub start: usize,
-    pub end: usize,
-}
-
-/// A match of a pattern, with the text of its first group.
-#[derive(Clone, Copy)]
-pub struct Found<'a> {
-    pub name: &'a str,
-    pub code: Code<'a>,
-}
-
+/// Something in an expression that may give it a text. A variable is replaced by the parts of its value.
 #[derive(Clone)]
-pub struct Function<'a> {
-    pub name: &'a str,
-    pub code: Code<'a>,
-    /// Each as `name: Type`, without `self`.
-    pub parameters: Vec<&'a str>,
-    pub return_type: &'a str,
-    pub last_expression: Code<'a>,
+pub enum Part {
+    Literal(String),
+    Call(Rc<Call>),
+    Parameter { function: String, arity: usize, position: usize, declared_type: String },
 }
 
-impl<'a> Code<'a> {
-    pub fn masked(self) -> &'a str {
-        self.module.masked[self.start..self.end].trim()
-    }
+/// A call of a function, method or macro.
+pub struct Call {
+    pub name: String,
+    pub arguments: Vec<Argument>,
+    pub path: PathBuf,
+    pub line: usize,
+    /// The source from the name to the end of its line.
+    pub onward: String,
+}
 
-    pub fn contains(self, other: Code<'_>) -> bool {
-        std::ptr::eq(self.module, other.module) && self.start <= other.start && other.end <= self.end
-    }
+pub struct Argument {
+    /// Its placeholder in `sql!`, which takes both `name` and `name = value`.
+    pub name: String,
+    pub parts: Vec<Part>,
+}
 
-    /// The source from here to the end of the file.
-    pub fn onward(self) -> &'a str {
-        &self.module.text[self.start..]
-    }
+pub struct Function {
+    pub name: String,
+    pub path: PathBuf,
+    pub return_type: String,
+    pub result: Vec<Part>,
+}
 
-    pub fn line(self) -> usize {
-        self.module.text[..self.start].matches('\n').count() + 1
-    }
+#[derive(Default)]
+pub struct Code {
+    pub calls: Vec<Rc<Call>>,
+    pub functions: Vec<Function>,
+}
 
-    pub fn find_all(self, pattern: &Regex) -> Vec<Found<'a>> {
-        let found = |groups: Captures<'a>| {
-            let range = groups.get(0).unwrap().range();
-            let code = Code { start: self.start + range.start, end: self.start + range.end, ..self };
-            Found { name: groups.get(1).map_or("", |name| name.as_str()), code }
-        };
-        pattern.captures_iter(&self.module.masked[self.start..self.end]).map(found).collect()
-    }
-
-    /// The code that follows, up to the end of the enclosing brackets. It is split outside inner brackets.
-    fn split_following(self, separator: u8) -> Vec<Code<'a>> {
-        let mut parts = Vec::new();
-        let mut start = self.end;
-        let mut depth = 0;
-        for (end, byte) in (self.end..).zip(self.module.masked[self.end..].bytes()) {
-            depth += i32::from(b"([{".contains(&byte)) - i32::from(b")]}".contains(&byte));
-            if depth < 0 || depth == 0 && byte == separator {
-                parts.push(Code { start, end, ..self });
-                start = end + 1;
-            }
-            if depth < 0 {
-                break;
-            }
+impl Code {
+    /// Adds the Rust files at or below `path`.
+    pub fn read(&mut self, path: &Path, excluded: &Path) {
+        if path.is_dir() && path != excluded {
+            fs::read_dir(path).unwrap().for_each(|entry| self.read(&entry.unwrap().path(), excluded));
+        } else if path.extension().is_some_and(|extension| extension == "rs") {
+            let text = &fs::read_to_string(path).unwrap();
+            let mut visitor = Visitor { code: self, path, text, variables: HashMap::new(), parts: Vec::new() };
+            visitor.visit_file(&syn::parse_file(text).unwrap());
         }
-        parts
+    }
+}
+
+struct Visitor<'a> {
+    code: &'a mut Code,
+    path: &'a Path,
+    text: &'a str,
+    /// The last `let`, `const` or parameter of each name.
+    variables: HashMap<String, Vec<Part>>,
+    /// The parts found so far in the expressions that are being visited.
+    parts: Vec<Part>,
+}
+
+impl Visitor<'_> {
+    fn parts_of(&mut self, expression: &Expr) -> Vec<Part> {
+        let start = self.parts.len();
+        self.visit_expr(expression);
+        self.parts.split_off(start)
     }
 
-    /// The arguments of a call, if this ends with its opening bracket.
-    pub fn arguments(self) -> Vec<Code<'a>> {
-        self.split_following(b',').into_iter().filter(|argument| !argument.masked().is_empty()).collect()
-    }
-
-    /// The value of the string literal in this code.
-    pub fn string(self) -> String {
-        let masked = &self.module.masked[self.start..self.end];
-        let content = self.start + masked.find('"').unwrap() + 1..self.start + masked.rfind('"').unwrap();
-        ESCAPE.replace_all(&self.module.text[content], "$1").into_owned()
-    }
-
-    /// The contents of the file that the string literal names.
-    pub fn file(self) -> String {
-        fs::read_to_string(self.module.path.with_file_name(self.string())).unwrap()
-    }
-
-    /// The value of the last `let` or `const` with this name.
-    pub fn definition(self, name: &str) -> Option<Code<'a>> {
-        let named = self.find_all(&DEFINITION).into_iter().filter(|found| found.name == name);
-        named.map(|found| found.code.split_following(b';')[0]).rfind(|value| self.contains(*value))
-    }
-
-    pub fn functions(self) -> Vec<Function<'a>> {
-        let function = |Found { name, code }: Found<'a>| {
-            let parameters = code.split_following(b',');
-            let (return_type, _) = self.module.masked[parameters.last()?.end..].split_once('{')?;
-            let head = Code { end: parameters.last()?.end + return_type.len() + 1, ..code };
-            let last_expression = head.split_following(b';').pop()?;
-            let parameters = parameters.into_iter().map(Code::masked).filter(|part| part.contains(": ")).collect();
-            let code = Code { end: last_expression.end, ..code };
-            Some(Function { name, code, parameters, return_type, last_expression })
+    fn add_call<'e>(&mut self, name: &Ident, arguments: impl IntoIterator<Item = &'e Expr>) {
+        let argument = |argument: &Expr| match argument {
+            Expr::Assign(named) => Argument { name: source(&named.left), parts: self.parts_of(&named.right) },
+            _ => Argument { name: source(argument), parts: self.parts_of(argument) },
         };
-        self.find_all(&FUNCTION).into_iter().filter_map(function).collect()
+        let call = Rc::new(Call {
+            name: name.to_string(),
+            arguments: arguments.into_iter().map(argument).collect(),
+            path: self.path.to_owned(),
+            line: name.span().start().line,
+            onward: self.text[name.span().byte_range().start..].lines().next().unwrap().to_owned(),
+        });
+        self.code.calls.push(Rc::clone(&call));
+        self.parts.push(Part::Call(call));
     }
+
+    fn add_function(&mut self, signature: &syn::Signature, body: &syn::Block) {
+        let name = signature.ident.to_string();
+        let outer_variables = self.variables.clone();
+        let parameters: Vec<_> = signature.inputs.iter().skip(usize::from(signature.receiver().is_some())).collect();
+        for (position, parameter) in parameters.iter().enumerate() {
+            let FnArg::Typed(parameter) = parameter else { continue };
+            let declared_type = source(&parameter.ty);
+            let part = Part::Parameter { function: name.clone(), arity: parameters.len(), position, declared_type };
+            self.variables.insert(source(&parameter.pat), vec![part]);
+        }
+        let start = self.parts.len();
+        self.visit_block(body);
+        let result = self.parts.split_off(start);
+        let return_type = source(&signature.output);
+        self.code.functions.push(Function { name, path: self.path.to_owned(), return_type, result });
+        self.variables = outer_variables;
+    }
+}
+
+impl Visit<'_> for Visitor<'_> {
+    fn visit_expr(&mut self, expression: &Expr) {
+        match expression {
+            Expr::Lit(syn::ExprLit { lit: syn::Lit::Str(text), .. }) => self.parts.push(Part::Literal(text.value())),
+            Expr::Path(name) => self.parts.extend(self.variables.get(&source(name)).cloned().unwrap_or_default()),
+            // What is awaited gives the result of a statement, not its text.
+            Expr::Await(awaited) => drop(self.parts_of(&awaited.base)),
+            Expr::Call(call) if let Expr::Path(function) = &*call.func => {
+                self.add_call(&function.path.segments.last().unwrap().ident, &call.args);
+            }
+            Expr::MethodCall(call) => {
+                self.visit_expr(&call.receiver);
+                self.add_call(&call.method, &call.args);
+            }
+            _ => visit::visit_expr(self, expression),
+        }
+    }
+
+    fn visit_macro(&mut self, call: &syn::Macro) {
+        self.add_call(&call.path.segments.last().unwrap().ident, &call.parse_body_with(expressions).unwrap());
+    }
+
+    fn visit_local(&mut self, local: &syn::Local) {
+        let start = self.parts.len();
+        visit::visit_local(self, local);
+        let name = if let Pat::Type(typed) = &local.pat { &typed.pat } else { &local.pat };
+        self.variables.insert(source(name), self.parts.split_off(start));
+    }
+
+    fn visit_item_const(&mut self, constant: &syn::ItemConst) {
+        let parts = self.parts_of(&constant.expr);
+        self.variables.insert(constant.ident.to_string(), parts);
+    }
+
+    fn visit_item_fn(&mut self, function: &syn::ItemFn) {
+        self.add_function(&function.sig, &function.block);
+    }
+
+    fn visit_impl_item_fn(&mut self, function: &syn::ImplItemFn) {
+        self.add_function(&function.sig, &function.block);
+    }
+}
+
+fn source(syntax: &impl Spanned) -> String {
+    syntax.span().source_text().unwrap_or_default()
+}
+
+/// The expressions in a macro's input, whatever stands between them.
+fn expressions(input: ParseStream<'_>) -> syn::Result<Vec<Expr>> {
+    let mut found = Vec::new();
+    while !input.is_empty() {
+        if input.fork().parse::<Expr>().is_ok() {
+            found.push(input.parse()?);
+        } else if let TokenTree::Group(group) = input.parse()? {
+            found.extend(expressions.parse2(group.stream())?);
+        }
+    }
+    Ok(found)
 }

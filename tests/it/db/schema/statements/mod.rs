@@ -8,7 +8,7 @@ use std::path::Path;
 
 use tokio_postgres::error::ErrorPosition;
 
-use self::code::Module;
+use self::code::Code;
 use self::reader::Statement;
 use crate::harness::database::TestDatabase;
 
@@ -18,15 +18,15 @@ const STORE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/crates/store/src");
 const COMPUTED: [(&str, &str); 5] = [
     ("db/migrations", "batch_execute("),
     ("db/migrations/history.rs", "sql::<Text>(&format!("),
-    ("db/new_tables.rs", "Sql::fixed(analyse)"),
+    ("db/new_tables.rs", "fixed(analyse)"),
     ("events/webhooks/deliveries.rs", "sql::<Bool>(\"exists"),
     ("recovery/copies/sequences.rs", "sql::<Nullable<BigInt>>(&behind)"),
 ];
 
-fn modules() -> Vec<Module> {
-    let mut modules = Module::read_all(Path::new(STORE));
-    modules.retain(|module| !module.path.starts_with(Path::new(STORE).join("db/sql")));
-    modules
+fn store_code() -> Code {
+    let mut code = Code::default();
+    code.read(Path::new(STORE), &Path::new(STORE).join("db/sql"));
+    code
 }
 
 /// PostgreSQL's message, and the line that it points to.
@@ -40,21 +40,21 @@ fn describe(error: &tokio_postgres::Error, text: &str) -> String {
 #[tokio::test]
 async fn every_statement_prepares() {
     let database = TestDatabase::fresh().await;
-    let modules = modules();
-    let statements = reader::statements(&modules);
+    let code = store_code();
+    let statements = reader::statements(&code);
     assert!(statements.len() > 400, "only {} statements were found", statements.len());
     let mut problems = BTreeSet::new();
-    for Statement { code, texts } in statements {
-        let path = code.module.path.strip_prefix(STORE).unwrap();
-        if COMPUTED.iter().any(|(place, beginning)| path.starts_with(place) && code.onward().starts_with(beginning)) {
+    for Statement { call, texts } in statements {
+        let path = call.path.strip_prefix(STORE).unwrap();
+        if COMPUTED.iter().any(|(place, beginning)| path.starts_with(place) && call.onward.starts_with(beginning)) {
             continue;
         }
-        let place = format!("crates/store/src/{}:{}", path.display(), code.line());
+        let place = format!("crates/store/src/{}:{}", path.display(), call.line);
         if texts.is_empty() {
             problems.insert(format!("{place}: its text was not found; use a literal, or list it in COMPUTED"));
         }
         for text in &texts {
-            let is_batch = code.onward().starts_with("batch_execute") && !text.contains("do $$");
+            let is_batch = call.onward.starts_with("batch_execute") && !text.contains("do $$");
             for statement in text.split(|character: char| is_batch && character == ';') {
                 if let Err(error) = database.client.prepare(statement).await {
                     problems.insert(format!("{place}: {}", describe(&error, statement)));
@@ -75,9 +75,9 @@ async fn every_function_passes_plpgsql_check() {
     let database = TestDatabase::fresh().await;
     let extension = "create schema checker; create extension plpgsql_check schema checker";
     database.client.batch_execute(extension).await.expect("plpgsql_check is installed: scripts/install --system");
-    for Statement { code, texts } in reader::statements(&modules()) {
+    for Statement { call, texts } in reader::statements(&store_code()) {
         for (_, body) in texts.iter().filter_map(|text| text.split_once("do $$")) {
-            let name = format!("the block of {}:{}", code.module.path.file_name().unwrap().display(), code.line());
+            let name = format!("the block of {}:{}", call.path.file_name().unwrap().display(), call.line);
             database.execute(&format!("create function \"{name}\"() returns void language plpgsql as $${body}")).await;
         }
     }

@@ -6,22 +6,21 @@
 use std::collections::HashMap;
 use std::path::Path;
 use std::sync::LazyLock;
+use std::{fs, ptr};
 
 use judge_relay_store::reports::search::conditions;
 use regex::{Captures, Regex};
 
-use super::code::{Code, Found, Function, Module};
+use super::code::{Argument, Call, Code, Function, Part};
 
-static SQL: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\b(sql!|sql_file!|Sql::fixed|batch_execute|sql_query|sql::<.+?>)\(").unwrap());
-static STRING: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#"(include_str!\()?" *""#).unwrap());
-static NAMED_ARGUMENT: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"^\s*(\w+) =").unwrap());
-static CALL: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"^\s*[\w:.]*?(\w+)\(").unwrap());
+/// How the calls that take SQL begin. `fixed` is `Sql::fixed`.
+const SQL_CALLS: [&str; 6] = ["sql!", "sql_file!", "fixed(", "batch_execute(", "sql_query(", "sql::<"];
+
 static PLACEHOLDER: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\{\{|\}\}|\{(\w+)\}").unwrap());
 
 /// A place that sends SQL, and the texts that it can send.
 pub struct Statement<'a> {
-    pub code: Code<'a>,
+    pub call: &'a Call,
     pub texts: Vec<String>,
 }
 
@@ -38,41 +37,39 @@ impl Type {
     }
 }
 
-/// The arguments of the calls that the reader has followed, the innermost last.
-type Calls<'a> = [Vec<Code<'a>>];
+/// The calls that the reader has followed, the innermost last.
+type Callers<'a> = [&'a Call];
 
 struct Reader<'a> {
-    modules: &'a [Module],
-    functions: Vec<Function<'a>>,
-    /// The places whose text is a part of another.
-    fragments: Vec<Code<'a>>,
+    code: &'a Code,
+    /// The calls whose text is a part of another.
+    fragments: Vec<&'a Call>,
 }
 
-pub fn statements(modules: &[Module]) -> Vec<Statement<'_>> {
-    let functions = modules.iter().flat_map(|module| module.code().functions()).collect();
-    let mut reader = Reader { modules, functions, fragments: Vec::new() };
-    let places = modules.iter().flat_map(|module| module.code().find_all(&SQL));
-    let mut all: Vec<_> = places.map(|place| Statement { code: place.code, texts: reader.texts(place, &[]) }).collect();
-    all.retain(|statement| !reader.fragments.iter().any(|fragment| fragment.contains(statement.code)));
+pub fn statements(code: &Code) -> Vec<Statement<'_>> {
+    let mut reader = Reader { code, fragments: Vec::new() };
+    let calls = code.calls.iter().filter(|call| takes_sql(call));
+    let mut all: Vec<_> = calls.map(|call| Statement { call, texts: reader.texts(call, &[]) }).collect();
+    all.retain(|statement| !reader.fragments.iter().any(|fragment| ptr::eq(*fragment, statement.call)));
     all
 }
 
+fn takes_sql(call: &Call) -> bool {
+    SQL_CALLS.iter().any(|beginning| call.onward.starts_with(beginning))
+}
+
 impl<'a> Reader<'a> {
-    fn texts(&mut self, place: Found<'a>, calls: &Calls<'a>) -> Vec<String> {
-        let arguments = place.code.arguments();
-        let template = match place.name {
-            "sql!" => arguments[0].string(),
-            "sql_file!" => arguments[0].file(),
-            _ => return self.values(arguments[0], Type::StaticStr, calls),
+    fn texts(&mut self, call: &'a Call, callers: &Callers<'a>) -> Vec<String> {
+        let strings = self.values(&call.arguments[0].parts, Type::StaticStr, callers);
+        let file = || fs::read_to_string(call.path.with_file_name(&strings[0])).unwrap();
+        let template = match call.onward.split_once('!') {
+            Some(("sql", _)) => strings[0].clone(),
+            Some(("sql_file", _)) => file(),
+            Some(("include_str", _)) => return vec![file()],
+            _ => return strings,
         };
-        let mut parts = HashMap::new();
-        for &argument in &arguments[1..] {
-            let (name, value) = match argument.find_all(&NAMED_ARGUMENT).pop() {
-                Some(Found { name, code }) => (name, Code { start: code.end, ..argument }),
-                None => (argument.masked(), argument),
-            };
-            parts.insert(name, self.fragments_or_null(value, calls));
-        }
+        let named = |argument: &'a Argument| (argument.name.as_str(), self.fragments_or_null(argument, callers));
+        let parts: HashMap<_, _> = call.arguments[1..].iter().map(named).collect();
         let text = |number: usize| {
             let part = |found: &Captures<'_>| match found.get(1) {
                 Some(name) => parts[name.as_str()].iter().cycle().nth(number).unwrap().clone(),
@@ -83,78 +80,52 @@ impl<'a> Reader<'a> {
         (0..parts.values().map(Vec::len).max().unwrap_or(1)).map(text).collect()
     }
 
-    fn fragments_or_null(&mut self, argument: Code<'a>, calls: &Calls<'a>) -> Vec<String> {
-        let fragments = self.values(argument, Type::Sql, calls);
+    fn fragments_or_null(&mut self, argument: &'a Argument, callers: &Callers<'a>) -> Vec<String> {
+        let fragments = self.values(&argument.parts, Type::Sql, callers);
         if fragments.is_empty() { vec!["null".to_owned()] } else { fragments }
     }
 
     /// The texts that an expression can have; none if it has another type.
-    fn values(&mut self, expression: Code<'a>, expected: Type, calls: &Calls<'a>) -> Vec<String> {
-        let masked = expression.masked();
-        // This is the result of a statement, not its text.
-        if masked.contains(".await") {
-            return Vec::new();
-        }
-        if masked.chars().all(|character| character.is_alphanumeric() || character == '_') {
-            return self.values_of_variable(expression, expected, calls);
-        }
-        if let Some(call) = expression.find_all(&CALL).pop()
-            && let Some(function) = self.nearest_function(call, expected)
-        {
-            let arguments = call.code.arguments();
-            if function.last_expression.masked().contains("conditions::") {
-                let texts: Vec<_> = arguments.iter().map(|one| self.fragments_or_null(*one, calls).remove(0)).collect();
-                return vec![search_condition(function.name, &texts)];
+    fn values(&mut self, expression: &'a [Part], expected: Type, callers: &Callers<'a>) -> Vec<String> {
+        let values_of_part = |part: &'a Part| match part {
+            Part::Literal(text) if expected == Type::StaticStr => vec![text.clone()],
+            Part::Call(call) => self.results(call, expected, callers),
+            Part::Parameter { function, arity, position, declared_type } if expected.is_in(declared_type) => {
+                if let Some((call, outer_callers)) = callers.split_last() {
+                    return self.values(&call.arguments[*position].parts, expected, outer_callers);
+                }
+                let all =
+                    self.code.calls.iter().filter(|call| call.name == *function && call.arguments.len() == *arity);
+                all.flat_map(|call| self.values(&call.arguments[*position].parts, expected, &[])).collect()
             }
-            return self.values(function.last_expression, expected, &[calls, &[arguments]].concat());
-        }
-        if expected == Type::StaticStr {
-            let text = |found: Found<'_>| if found.name.is_empty() { found.code.string() } else { found.code.file() };
-            return expression.find_all(&STRING).into_iter().map(text).collect();
-        }
-        // One fragment, or one in each branch. Those in the arguments of another are its parts.
-        let mut texts = Vec::new();
-        let mut read_until = 0;
-        for place in expression.find_all(&SQL) {
-            if place.code.start >= read_until {
-                read_until = place.code.arguments().last().unwrap().end;
-                self.fragments.push(place.code);
-                texts.extend(self.texts(place, calls));
-            }
-        }
-        texts
+            _ => Vec::new(),
+        };
+        expression.iter().flat_map(values_of_part).collect()
     }
 
-    fn values_of_variable(&mut self, variable: Code<'a>, expected: Type, calls: &Calls<'a>) -> Vec<String> {
-        let name = variable.masked();
-        let function = self.functions.iter().rfind(|function| function.code.contains(variable)).cloned();
-        let is_constant = name.starts_with(char::is_uppercase);
-        let scope_start = function.as_ref().filter(|_| !is_constant).map_or(0, |function| function.code.start);
-        if let Some(value) = (Code { start: scope_start, end: variable.start, ..variable }).definition(name) {
-            return self.values(value, expected, calls);
+    fn results(&mut self, call: &'a Call, expected: Type, callers: &Callers<'a>) -> Vec<String> {
+        let is_fragment = if expected == Type::Sql { takes_sql(call) } else { call.name == "include_str" };
+        if is_fragment {
+            self.fragments.push(call);
+            return self.texts(call, callers);
         }
-        let Some(function) = function else { return Vec::new() };
-        let is_it = |parameter: &&str| parameter.starts_with(&format!("{name}: ")) && expected.is_in(parameter);
-        let Some(position) = function.parameters.iter().position(is_it) else { return Vec::new() };
-        if let Some((arguments, outer_calls)) = calls.split_last() {
-            return self.values(arguments[position], expected, outer_calls);
+        let arguments = call.arguments.iter();
+        match self.nearest_function(call, expected) {
+            Some(function) if function.path.ends_with("search/words.rs") => {
+                let texts: Vec<_> = arguments.map(|one| self.fragments_or_null(one, callers).remove(0)).collect();
+                vec![search_condition(&function.name, &texts)]
+            }
+            Some(function) => self.values(&function.result, expected, &[callers, &[call]].concat()),
+            // A call such as `Some` or `map` passes on what it is given.
+            None => arguments.flat_map(|argument| self.values(&argument.parts, expected, callers)).collect(),
         }
-        let call = Regex::new(&format!(r"(fn )?\b{}\(", function.name)).unwrap();
-        let modules = self.modules;
-        let all_calls = modules.iter().flat_map(|module| module.code().find_all(&call));
-        all_calls
-            .filter(|found| found.name.is_empty())
-            .map(|found| found.code.arguments())
-            .filter(|arguments| arguments.len() == function.parameters.len())
-            .flat_map(|arguments| self.values(arguments[position], expected, &[]))
-            .collect()
     }
 
     /// Several modules may have a function of this name.
-    fn nearest_function(&self, call: Found<'a>, expected: Type) -> Option<Function<'a>> {
-        let nearness = |path: &Path| path.iter().zip(&call.code.module.path).take_while(|(a, b)| a == b).count();
-        let fits = |function: &&Function<'a>| function.name == call.name && expected.is_in(function.return_type);
-        self.functions.iter().filter(fits).max_by_key(|function| nearness(&function.code.module.path)).cloned()
+    fn nearest_function(&self, call: &Call, expected: Type) -> Option<&'a Function> {
+        let nearness = |path: &Path| path.iter().zip(&call.path).take_while(|(a, b)| a == b).count();
+        let fits = |function: &&Function| function.name == call.name && expected.is_in(&function.return_type);
+        self.code.functions.iter().filter(fits).max_by_key(|function| nearness(&function.path))
     }
 }
 
