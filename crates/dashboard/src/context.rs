@@ -3,19 +3,22 @@
 use actix_web::{HttpRequest, web};
 use chrono::{DateTime, SecondsFormat, Utc};
 use chrono_tz::Tz;
+use judge_relay_api::Api;
 use judge_relay_api::auth::{Caller, Permission, caller};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::query::Query;
+use judge_relay_store::StoreError;
 use judge_relay_store::db::clock;
 use maud::{Markup, html};
 use url::form_urlencoded::{Serializer, parse};
 
 use super::labels::{Label, fill};
 use super::messages::message_of_judge;
+use super::panels::Panels;
 use super::parts::{verbatim, with_code};
 use super::preferences::{Preferences, zone_of};
+use super::session;
 use super::zone::parse_local;
-use super::{Api, Panels, session};
 
 /// The input of every page.
 pub(super) struct PageContext {
@@ -159,6 +162,11 @@ pub(super) fn root(page: &str) -> String {
         0 => "./".to_owned(),
         depth => "../".repeat(depth),
     }
+}
+
+/// Lets all queries of a page share the timeout of one API call.
+pub(super) async fn in_time<T>(api: &Api, page: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
+    tokio::time::timeout(api.store_limit, page).await.map_err(|_| StoreError::no_answer(api.store_limit))?
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use super::context::PageContext;
 use super::labels::Label as L;
-use super::{pages, panels};
+use super::panels;
 
 /// The menu counts parked items up to this.
 const PARKED_SHOWN_MAX: i64 = 99;
@@ -22,13 +22,13 @@ pub(super) struct Counts {
 struct Parked(i64);
 
 impl Counts {
-    pub(super) async fn read(context: &PageContext) -> Counts {
+    pub(super) async fn read(context: &PageContext, urgent_notices: impl Future<Output = usize>) -> Counts {
         let caller = context.caller.clone();
         let reader = format!("{:?}", whose(&caller));
         let parked = panels::load(context, &reader, async move |pool| {
             Ok(Parked(dead_letters::count_open(pool, whose(&caller), PARKED_SHOWN_MAX + 1).await?))
         });
-        let (parked, urgent) = tokio::join!(parked, pages::urgent_notices(context));
+        let (parked, urgent) = tokio::join!(parked, urgent_notices);
         let parked = match parked.last().map_or(0, |parked| parked.0) {
             0 => String::new(),
             count @ ..=PARKED_SHOWN_MAX => count.to_string(),

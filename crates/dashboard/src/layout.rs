@@ -3,8 +3,11 @@
 use actix_web::body::MessageBody;
 use actix_web::dev::{ServiceRequest, ServiceResponse};
 use actix_web::http::StatusCode;
-use actix_web::http::header::{CONTENT_SECURITY_POLICY, HeaderValue, REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS};
+use actix_web::http::header::{
+    CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS,
+};
 use actix_web::middleware::Next;
+use actix_web::{HttpResponse, HttpResponseBuilder};
 use maud::{DOCTYPE, Markup, html};
 use url::form_urlencoded::byte_serialize;
 
@@ -189,4 +192,8 @@ pub(super) fn reload_page() -> Markup {
         (DOCTYPE)
         html lang="en" { head { meta charset="utf-8"; meta http-equiv="refresh" content="0"; title { "judge-relay" } } body {} }
     }
+}
+
+pub(super) fn html_response(mut response: HttpResponseBuilder, document: String) -> HttpResponse {
+    response.insert_header((CONTENT_TYPE, "text/html; charset=utf-8")).body(document)
 }

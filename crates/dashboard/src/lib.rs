@@ -3,6 +3,8 @@
 //! Pages use the same store calls and permissions as the API. Their actions call the API itself, which is mounted below
 //! them with cookie authentication, so each action exists once. All links are relative, so a proxy's path prefix needs
 //! no configuration.
+//!
+//! Only this file, `download` and `live` call `pages`. The other modules are the frame, on which the pages depend.
 
 mod assets;
 mod chart;
@@ -10,6 +12,7 @@ mod chooser;
 mod context;
 mod counts;
 mod csv;
+mod download;
 mod labels;
 mod layout;
 mod live;
@@ -21,18 +24,19 @@ mod parts;
 mod phrases;
 mod preferences;
 mod session;
+mod sign_in;
 mod translations;
 mod zone;
 
-use actix_web::http::header::{ACCEPT, CONTENT_TYPE, LOCATION};
+use actix_web::http::header::{ACCEPT, LOCATION};
 use actix_web::middleware::from_fn;
 use actix_web::{HttpRequest, HttpResponse, Scope, web};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::{Api, listing, routes};
-use judge_relay_store::StoreError;
 
-use self::context::PageContext;
+use self::context::{PageContext, in_time};
 use self::counts::Counts;
+use self::layout::html_response;
 pub use self::panels::Panels;
 
 /// Mounts the pages, their assets, and the API for their buttons. They need the data of `judge_relay_api::configure`.
@@ -59,7 +63,7 @@ fn pages_and_actions() -> Scope<
         .route("", web::get().to(to_the_first_page))
         .route("/sign-in", web::post().to(session::sign_in))
         .route("/sign-out", web::post().to(session::sign_out))
-        .route("/look", web::get().to(preferences::choose))
+        .route("/look", web::get().to(choose_preferences))
         .route("/translate", web::post().to(messages::translate))
         .service(actions)
         .service(page())
@@ -88,16 +92,16 @@ async fn show(api: web::Data<Api>, request: HttpRequest) -> HttpResponse {
         return live::follow(api, request, page).await;
     }
     if session::lost_its_cookie_on_the_way(&request) {
-        return html(HttpResponse::Ok(), layout::reload_page().into_string());
+        return html_response(HttpResponse::Ok(), layout::reload_page().into_string());
     }
-    let response = if csv::is_requested(&request) {
-        csv::download(&api, &request, &page).await
+    let response = if download::is_requested(&request) {
+        download::respond(&api, &request, &page).await
     } else if page == "choices" {
         chooser::choices(&api, &request).await
     } else {
         let rendered = rendered(&api, &request, &page).await;
         rendered.map(|Rendered { context, page, counts }| {
-            html(HttpResponse::build(page.status), layout::document(&context, &page, &counts).into_string())
+            html_response(HttpResponse::build(page.status), layout::document(&context, &page, &counts).into_string())
         })
     };
     match response {
@@ -107,10 +111,14 @@ async fn show(api: web::Data<Api>, request: HttpRequest) -> HttpResponse {
     }
 }
 
+async fn choose_preferences(request: HttpRequest) -> HttpResponse {
+    preferences::choose(&request).unwrap_or_else(|error| error_page(&request, "", &error))
+}
+
 fn error_page(request: &HttpRequest, page: &str, error: &ApiError) -> HttpResponse {
     let preferences = preferences::Preferences::of(request);
     let document = layout::plain(&preferences, page, &pages::problem(&preferences, page, error));
-    html(HttpResponse::build(error.status()), document.into_string())
+    html_response(HttpResponse::build(error.status()), document.into_string())
 }
 
 /// A page, with what its frame needs.
@@ -123,7 +131,8 @@ struct Rendered {
 /// Renders a page. One that refuses the reader's request keeps its frame.
 async fn rendered(api: &web::Data<Api>, request: &HttpRequest, page: &str) -> Result<Rendered, ApiError> {
     let context = PageContext::open(api, request, page).await?;
-    let (content, counts) = tokio::join!(content(&context), Counts::read(&context));
+    let counts = Counts::read(&context, pages::urgent_notices(&context));
+    let (content, counts) = tokio::join!(content(&context), counts);
     let mut content = match content {
         Err(error) if error.status().is_client_error() => pages::refusal(&context, &error).await,
         other => other?,
@@ -142,13 +151,4 @@ async fn content(context: &PageContext) -> Result<layout::Page, ApiError> {
         "submissions" if listing::is_search(&context.query) => api.searches.run(api, in_time(api, content)).await,
         _ => in_time(api, content).await,
     }
-}
-
-/// Lets all queries of a page share the timeout of one API call.
-async fn in_time<T>(api: &Api, page: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
-    tokio::time::timeout(api.store_limit, page).await.map_err(|_| StoreError::no_answer(api.store_limit))?
-}
-
-fn html(mut response: actix_web::HttpResponseBuilder, document: String) -> HttpResponse {
-    response.insert_header((CONTENT_TYPE, "text/html; charset=utf-8")).body(document)
 }

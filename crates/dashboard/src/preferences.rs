@@ -63,7 +63,7 @@ pub(super) fn cookie(request: &HttpRequest, name: &str) -> Option<String> {
 }
 
 /// Stores the choice in cookies and redirects back.
-pub(super) async fn choose(request: HttpRequest) -> HttpResponse {
+pub(super) fn choose(request: &HttpRequest) -> Result<HttpResponse, ApiError> {
     let query = Query::parse(request.query_string());
     let asked = |name| query.single(name).ok().flatten();
     let mut response = HttpResponse::SeeOther();
@@ -77,12 +77,10 @@ pub(super) async fn choose(request: HttpRequest) -> HttpResponse {
     if let Some(word) = asked("colours") {
         keep(COLOURS, colours_of(word).unwrap_or("system"));
     }
-    match asked("zone").map(zone_of) {
-        Some(Ok(zone)) => keep(ZONE, zone.name()),
-        Some(Err(error)) => return super::error_page(&request, "", &error),
-        None => {}
+    if let Some(zone) = asked("zone") {
+        keep(ZONE, zone_of(zone)?.name());
     }
-    response.insert_header((LOCATION, return_path(asked("to").unwrap_or_default()))).finish()
+    Ok(response.insert_header((LOCATION, return_path(asked("to").unwrap_or_default()))).finish())
 }
 
 /// A safe redirect target relative to `/dashboard/`. Anything outside the dashboard becomes the overview.

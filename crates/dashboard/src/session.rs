@@ -10,6 +10,7 @@ use actix_web::{HttpRequest, HttpResponse, web};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hmac::{Hmac, KeyInit, Mac};
+use judge_relay_api::Api;
 use judge_relay_api::auth::{Permission, holder};
 use judge_relay_api::error::ApiError;
 use judge_relay_config::host_of;
@@ -18,8 +19,9 @@ use sha2::Sha256;
 use subtle::ConstantTimeEq;
 
 use super::labels::Label as L;
+use super::layout::{self, html_response};
 use super::preferences::{Preferences, cookie, return_path};
-use super::{Api, html, layout, pages};
+use super::sign_in;
 
 const SESSION: &str = "judge-relay-session";
 /// The CSRF header that every modifying request must carry. Only our own pages know its value.
@@ -162,6 +164,6 @@ pub(super) fn sign_in_page(request: &HttpRequest, page: &str, problem: Option<L>
     };
     // The response to the form is served at `sign-in`, directly below the dashboard, whatever the target page is.
     let at = if is_page { page } else { "" };
-    let document = layout::plain(&preferences, at, &pages::sign_in(&preferences, at, &to, problem));
-    html(HttpResponse::Unauthorized(), document.into_string())
+    let document = layout::plain(&preferences, at, &sign_in::form(&preferences, at, &to, problem));
+    html_response(HttpResponse::Unauthorized(), document.into_string())
 }

@@ -9,8 +9,7 @@ use super::{
     audit, charts, cutover, dead_letters, decoded_segments, outbox, problems, quarantine, results, submissions,
     webhook_deliveries,
 };
-use crate::context::{PageContext, root};
-use crate::in_time;
+use crate::context::{PageContext, in_time, root};
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::parts::with_code;

@@ -29,7 +29,6 @@ mod replays;
 mod results;
 mod scores;
 mod settings;
-mod sign_in;
 mod submission;
 mod submission_names;
 mod submission_parts;
@@ -44,7 +43,6 @@ use judge_relay_api::error::ApiError;
 use maud::html;
 pub(super) use overview::urgent_notices;
 use percent_encoding::percent_decode_str;
-pub(super) use sign_in::sign_in;
 
 use super::context::PageContext;
 use super::csv::Sheet;

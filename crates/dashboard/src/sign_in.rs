@@ -7,7 +7,7 @@ use crate::labels::Label as L;
 use crate::preferences::Preferences;
 
 /// The sign-in form; `to` is the page to return to, relative to the dashboard.
-pub(crate) fn sign_in(preferences: &Preferences, page: &str, to: &str, problem: Option<L>) -> Markup {
+pub(crate) fn form(preferences: &Preferences, page: &str, to: &str, problem: Option<L>) -> Markup {
     html! {
         form.sheet.stack method="post" action={ (root(page)) "sign-in" } {
             h1 { (preferences.label(L::SignInTo)) }
