@@ -118,7 +118,7 @@ fn effects(entries: &[Seen]) -> usize {
 #[actix::test]
 async fn a_problems_events_come_again_with_their_ids_in_their_order_and_take_no_second_effect() {
     let relay = &TestApp::builder().by_hand().await;
-    with_two_events(relay, "p", 3).await;
+    let of_p: Vec<String> = with_two_events(relay, "p", 3).await.iter().map(ToString::to_string).collect();
     with_two_events(relay, "q", 1).await;
     let before = seen(relay).await;
     assert!(before.iter().all(|entry| entry.replay == 0), "{before:?}");
@@ -131,9 +131,9 @@ async fn a_problems_events_come_again_with_their_ids_in_their_order_and_take_no_
 
     let after = seen(relay).await;
     let again = &after[before.len()..];
-    let of_p = |entry: &&Seen| before.iter().filter(|other| other.submission == entry.submission).count() == 2;
     assert_eq!(again.len(), 6);
-    for entry in again.iter().filter(of_p) {
+    for entry in again {
+        assert!(of_p.contains(&entry.submission), "an event of another problem: {entry:?}");
         assert_eq!(entry.replay, 1);
         assert!(before.iter().any(|other| other.event_id == entry.event_id), "{entry:?}");
     }
