@@ -9,7 +9,7 @@ use judge_relay_grading::download::zips::Reader;
 use judge_relay_grading::hand_ins::files::{Found, Program};
 use judge_relay_grading::hand_ins::skip::Skip;
 use judge_relay_grading::projects::doubts::{self, Doubt};
-use judge_relay_grading::projects::failure::Failure;
+use judge_relay_grading::projects::failure::{Failure, are_prompts_expected};
 use judge_relay_grading::projects::graded::Graded;
 use judge_relay_grading::projects::inventory::Inventory;
 use judge_relay_grading::projects::plan::Plan;
@@ -20,7 +20,7 @@ use judge_relay_operations::reports::submissions::details::Details;
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::submission::State;
-use judge_relay_store::operator::exclusions::ExclusionChange;
+use judge_relay_store::operator::exclusions::{self, ExclusionChange};
 use judge_relay_store::reports::journey;
 use uuid::Uuid;
 
@@ -165,8 +165,11 @@ impl HandIn {
     }
 }
 
-/// Keeps a try out of the results.
+/// Keeps a try out of the results, unless somebody has included it.
 async fn exclude(session: Session<'_>, id: SubmissionId, reason: &str) -> Outcome<()> {
+    if again(async || exclusions::was_changed(session.pool, id).await).await? {
+        return Ok(());
+    }
     let input = || SetExcluded { reason: Some(reason.to_owned()) }.into();
     match operate_again(async || single::set_excluded(session, id, ExclusionChange::Exclude, input()).await).await {
         // Another run may have excluded it meanwhile. If it still counts, the report lists it.
@@ -179,7 +182,9 @@ async fn read_failure(session: Session<'_>, id: Uuid) -> Outcome<Failure> {
     let report = again(async || journey::report_text(session.pool, session.tenant, id).await).await?;
     let Details { cases, compile_message, explanations, .. } =
         Details::for_operators(&report.and_then(|text| text.parse().ok()).unwrap_or_default());
+    let mut outputs = explanations.iter().filter_map(|one| one.output.as_ref().zip(one.expected.as_ref()));
     Ok(Failure {
+        are_prompts_expected: outputs.any(|(output, expected)| are_prompts_expected(&output.text, &expected.text)),
         compile_message: compile_message.unwrap_or_default(),
         error_output: explanations.into_iter().next().map(|first| first.error_output.text).unwrap_or_default(),
         has_crashed_always: !cases.is_empty() && cases.iter().all(|case| case.verdict == "runtime_error"),

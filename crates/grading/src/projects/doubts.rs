@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use judge_relay_protocol::Verdict;
 use judge_relay_protocol::job::SOURCE_BYTES_MAX;
 use judge_relay_protocol::job::notes::{self, WORKS_ELSEWHERE};
 use judge_relay_protocol::problem::included::FILES_MAX;
@@ -90,7 +89,7 @@ pub fn find(project: &Project, best: &Graded, inventory: &Inventory, read: Read<
     let mut doubts = of_other_starts(project, chosen, best);
     for (start, result) in project.main_files().filter_map(|start| Some((start, start.best()?))) {
         // A program that runs to its end, or has points, more likely has a mistake of its own.
-        let is_grave = best.is_zero() && (!result.has_compiled() || result.has_verdict(Verdict::RuntimeError));
+        let is_grave = best.is_zero() && (!result.has_compiled() || result.was_aborted());
         doubts.extend(of_sources(start, result, read));
         for ((why, is_only_for_teacher), files) in inventory.missed(start, result, read) {
             let text = format!("{} was judged without {}, because {why}", start.name, names(&files));
@@ -111,6 +110,7 @@ fn of_other_starts(project: &Project, chosen: &Start, best: &Graded) -> Vec<Doub
     };
     let is_better = |start: &Start| start.best().is_some_and(|result| result.merit() > best.merit());
     let is_untried = |start: &Start| match start.tries.first().map(|one| &one.progress) {
+        None | Some(Progress::Refused(_)) if start.is_rival && start.rank.is_named_test => false,
         // A start that ignores the input is no loss beside one that reads it.
         None | Some(Progress::Refused(_)) => !start.rank.ignores_input || chosen.rank.ignores_input,
         Some(_) => start.best().is_some_and(|one| one.verdict.is_none()),

@@ -19,6 +19,9 @@ const MISSING_FILE: &str = r"(?mx) No\ module\ named\ '([^'.]+)
 const MISSING_PACKAGE: &str = r"package (\w+\.\S+) does not exist|package (\w+) does not exist\s+import\b";
 /// Captures the name whose definition the linker or javac has not found.
 const MISSING_SYMBOL: &str = r"undefined reference to `(?:[^(']*[: ])?(\w+)|symbol:\s+\w+ (\w+)";
+/// A part of the judger's hint on prompts.
+const PROMPT_HINT: &str = "prints a prompt";
+const PROMPT_ENDS: [char; 5] = [':', '?', '>', '：', '？'];
 
 #[derive(Clone, Default)]
 pub struct Failure {
@@ -28,6 +31,8 @@ pub struct Failure {
     /// The judge's message for the first case.
     pub case_message: Option<String>,
     pub has_crashed_always: bool,
+    /// See [`are_prompts_expected`].
+    pub are_prompts_expected: bool,
 }
 
 impl Failure {
@@ -48,7 +53,8 @@ impl Failure {
         let cause = detail.map_or_else(|| what.to_owned(), |detail| format!("{what}: {}", shortened(detail)));
         // The other notes are doubts.
         let mut hints = lines().take_while(|line| line.starts_with(notes::PREFIX));
-        let hint = hints.find(|line| notes::for_teacher(line).is_empty());
+        let is_refuted = |hint: &str| self.are_prompts_expected && hint.contains(PROMPT_HINT);
+        let hint = hints.find(|line| notes::for_teacher(line).is_empty() && !is_refuted(line));
         let hint = hint.map(|line| format!("hint: {}", first_sentence(&line[notes::PREFIX.len()..])));
         // A missing `return` makes C++ crash anywhere, so its warning goes before the others.
         let warnings = lines().filter(|line| line.contains(": warning: ") && !verdict.starts_with("compile_"));
@@ -82,6 +88,19 @@ impl Failure {
     }
 }
 
+/// Whether a case's expected output begins with the same words as the program's output, and has all its prompts.
+pub fn are_prompts_expected(output: &str, expected: &str) -> bool {
+    let is_prompt = |phrase: &&str| phrase.ends_with(PROMPT_ENDS) || phrase.to_lowercase().contains("enter ");
+    phrases(output).next().is_some_and(|first| phrases(expected).next() == Some(first))
+        && phrases(output).filter(is_prompt).all(|prompt| expected.contains(prompt))
+}
+
+/// The texts between the numbers, the line ends and the ends of prompts.
+fn phrases(output: &str) -> impl Iterator<Item = &str> {
+    let texts = output.split(|c: char| c.is_ascii_digit() || matches!(c, '\n' | '-' | '.'));
+    texts.flat_map(|text| text.split_inclusive(PROMPT_ENDS)).map(str::trim).filter(|phrase| !phrase.is_empty())
+}
+
 fn captured<'a>(pattern: &str, text: &'a str) -> Option<&'a str> {
     Some(Regex::new(pattern).ok()?.captures(text)?.iter().skip(1).flatten().next()?.as_str())
 }
@@ -109,7 +128,7 @@ mod tests {
     fn failure(compile_message: &str, error_output: &str) -> Failure {
         let case_message = Some("SIGSEGV".to_owned());
         let [compile_message, error_output] = [compile_message, error_output].map(str::to_owned);
-        Failure { compile_message, error_output, case_message, has_crashed_always: false }
+        Failure { compile_message, error_output, case_message, ..Failure::default() }
     }
 
     #[test]
@@ -125,6 +144,22 @@ mod tests {
             ("wrong_answer", "Note: a prompt. Remove it.", "", "wrong answer; hint: a prompt"),
         ] {
             assert_eq!(failure(message, output).cause(verdict), cause);
+        }
+    }
+
+    #[test]
+    fn a_task_may_ask_for_prompts() {
+        for (output, expected, are_expected) in [
+            ("Number: 63", "Number: 42", true),
+            ("Number? odd", "Number? even", true),
+            ("Enter a number\n-1", "Enter a number\r\n1", true),
+            ("Number: 42", "42", false),
+            (" 42", "42", false),
+            ("Number Sum: 42", "Sum: 42", false),
+            ("Width: Height: 42", "Width: 42", false),
+            ("Hello\nEnter a number\n42", "Hello\n42", false),
+        ] {
+            assert_eq!(are_prompts_expected(output, expected), are_expected, "{output}");
         }
     }
 

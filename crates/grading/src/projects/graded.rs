@@ -64,6 +64,13 @@ impl Graded {
         self.verdict.as_ref().is_some_and(|verdict| !verdict.starts_with("compile_"))
     }
 
+    /// Whether the program has crashed, or has exceeded a limit.
+    pub(super) fn was_aborted(&self) -> bool {
+        [Verdict::RuntimeError, Verdict::TimeLimitExceeded, Verdict::MemoryLimitExceeded, Verdict::OutputLimitExceeded]
+            .into_iter()
+            .any(|verdict| self.has_verdict(verdict))
+    }
+
     pub(super) fn has_verdict(&self, verdict: Verdict) -> bool {
         self.verdict.as_ref().is_some_and(|own| own.parse().ok() == Some(verdict))
     }

@@ -24,6 +24,8 @@ pub(super) struct Rank {
     pub is_named_draft: bool,
     /// As an IDE's template does.
     pub ignores_input: bool,
+    /// Textbooks start a program in a class such as `PurseTester`, so this matters less than the input.
+    pub is_named_test: bool,
     mark: Mark,
     /// The number of candidates with the same name that are less deep in the folders.
     outer_namesakes: usize,
@@ -52,8 +54,6 @@ enum Reason {
     Asked,
     /// It does something when it is started, or has what the driver calls.
     Program,
-    /// It is a program, but has the name of a test.
-    NamedLikeTest,
     /// No other file uses it.
     Unused,
     LastResort,
@@ -148,10 +148,9 @@ impl<'a> Starts<'a> {
             None => references.is_program || (is_named_main(name) && !used.contains(&file)),
         };
         let is_test = self.is_test(file);
-        if !self.may_have_further_files(file) || (is_program && !is_test) {
+        let is_of_framework = is_test && references.uses_test_framework;
+        if !self.may_have_further_files(file) || (is_program && !is_of_framework) {
             Reason::Program
-        } else if is_program && !references.uses_test_framework {
-            Reason::NamedLikeTest
         } else if !is_test && !used.contains(&file) && !self.has_problems_name(file, file) {
             Reason::Unused
         } else {
@@ -168,6 +167,7 @@ impl<'a> Starts<'a> {
         let rank = Rank {
             ignores_input: !self.has_driver(start) && !self.reads_input(&program),
             is_named_draft: names::is_draft(name, self.uses.top),
+            is_named_test: self.is_test(start) && self.may_have_further_files(start),
             mark: match plain_name(name).as_str() {
                 _ if self.has_driver(start) || is_named_main(name) => Mark::Main,
                 "index" | "app" if !used.contains(&start) => Mark::Customary,

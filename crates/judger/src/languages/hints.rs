@@ -5,7 +5,7 @@ use judge_relay_protocol::job::notes::{self, HIDES_LIBRARY, WORKS_ELSEWHERE};
 use judge_relay_protocol::job::result::Kind;
 use judge_relay_protocol::tokenizer;
 
-use super::java_hints;
+use super::{java_hints, javascript_hints};
 
 /// The functions and objects with which beginners read their input.
 const READERS: &str = "cin fgets getchar getline gets input next nextDouble nextFloat nextInt nextLine nextLong \
@@ -23,8 +23,8 @@ pub enum Hint {
     Toolchain(String),
     /// In Java, more than one object buffers the standard input.
     SeveralReaders,
-    /// In JavaScript, the lines that arrive between two awaited questions are lost.
-    AwaitedQuestions,
+    /// In JavaScript, the lines that arrive between two questions are lost.
+    LostLines,
     /// A class of the submission has the name of one that the problem may take from Java's library.
     HiddenClass { package: &'static str, class: &'static str },
     /// Says why an `#include` finds no file here.
@@ -44,7 +44,7 @@ impl Hint {
             // The problem's tests may have passed only because they called the submission's class.
             Hint::HiddenClass { .. } => true,
             Hint::Include(_) => kind == Kind::CompileError,
-            Hint::SeveralReaders | Hint::AwaitedQuestions | Hint::Path(_) | Hint::WorkingFolder(_) => {
+            Hint::SeveralReaders | Hint::LostLines | Hint::Path(_) | Hint::WorkingFolder(_) => {
                 !matches!(kind, Kind::Accepted | Kind::CompileError)
             }
         }
@@ -67,8 +67,8 @@ impl Hint {
                  beside IO.readln. Here the input comes from a file, and the first one reads ahead and leaves \
                  nothing for the next. Create one, and use it everywhere."
             ),
-            Hint::AwaitedQuestions => &format!(
-                "{WORKS_ELSEWHERE} it seems to await one question of readline after another. Here the input comes \
+            Hint::LostLines => &format!(
+                "{WORKS_ELSEWHERE} it seems to ask one question of readline after another. Here the input comes \
                  from a file, and the lines that arrive between two questions are lost. Read all lines first, as with \
                  `fs.readFileSync(0, 'utf8').split('\\n')`."
             ),
@@ -88,7 +88,7 @@ impl Hint {
 /// `sources` are the submission's. `driver` is the text of the included sources, if one of them starts the program.
 pub fn find(language: &str, sources: &[&str], driver: Option<&str>) -> Vec<Hint> {
     if language == "javascript" {
-        return Vec::from_iter(awaits_questions(sources).then_some(Hint::AwaitedQuestions));
+        return Vec::from_iter(javascript_hints::loses_lines(sources).then_some(Hint::LostLines));
     }
     let is_python = matches!(language, "pypy" | "python");
     if !is_python && !matches!(language, "c" | "cpp" | "java") {
@@ -115,32 +115,6 @@ pub fn find(language: &str, sources: &[&str], driver: Option<&str>) -> Vec<Hint>
         hints.push(Hint::SeveralReaders);
     }
     hints
-}
-
-/// Whether a program calls `question`, and awaits in two places or in a loop. `return await` only passes a result on.
-fn awaits_questions(sources: &[&str]) -> bool {
-    let tokens = Vec::from_iter(sources.iter().flat_map(|source| tokenizer::code("javascript", source)));
-    let awaits = |pair: &[&str]| pair[1] == "await" && !matches!(pair[0], "return" | "for");
-    tokens.windows(2).any(|pair| pair == [".", "question"])
-        && (tokens.windows(2).filter(|pair| awaits(pair)).count() > 1 || repeated_pairs(&tokens).any(awaits))
-}
-
-/// The pairs of neighbouring tokens that a JavaScript loop repeats.
-fn repeated_pairs<'a>(tokens: &'a [&'a str]) -> impl Iterator<Item = &'a [&'a str]> {
-    // `depth` counts the open brackets of the outermost loop. The list after its `of` is computed only once.
-    let mut depth: Option<i32> = None;
-    let mut is_list = false;
-    tokens.windows(2).filter(move |pair| {
-        depth = match (pair[0], depth) {
-            ("do" | "for" | "while", None) => Some(0),
-            ("}", Some(..=1)) | (";" | "const" | "let", Some(..=0)) => None,
-            ("(" | "{", Some(open)) => Some(open + 1),
-            (")" | "}", Some(open)) => Some(open - 1),
-            _ => depth,
-        };
-        is_list = (is_list && depth > Some(0)) || (pair[0] == "of" && depth == Some(1));
-        depth.is_some() && !is_list
-    })
 }
 
 fn has_main_without_int(tokens: &[&str]) -> bool {
@@ -231,9 +205,40 @@ mod tests {
             ("const line = await ask(); for (const word of line) {} // await ask()", false),
             ("lines.question('', (a) => lines.question('', print));", false),
         ] {
-            assert_eq!(find("javascript", &[ask, source], None) == [Hint::AwaitedQuestions], is_found, "{source}");
+            assert_eq!(find("javascript", &[ask, source], None) == [Hint::LostLines], is_found, "{source}");
         }
         assert_eq!(find("javascript", &["a = await next(); b = await next();"], None), []);
+    }
+
+    #[test]
+    fn repeated_questions() {
+        let promised = "const ask = () => new Promise((done) => lines.question('', done))\n";
+        let reopened = "function ask(done) { const lines = createInterface(io); lines.question('', done); }";
+        let shared = "const lines = createInterface(io); function ask(done) { lines.question('', done); }";
+        for (ask, source, is_found) in [
+            (promised, "async function menu() { if (await ask()) menu(); } menu();", true),
+            (promised, "const a = async () => { x = (await ask()).trim(); b() }; function b() { a() } a()", true),
+            (promised, "class A { async run() { await ask(); this.run(); } } new A().run();", true),
+            (promised, "ask().then((a) => ask().then(print));", true),
+            (promised, "ask().then(keep).then(ask).then(print);", true),
+            (promised, "function menu() { ask().then(menu); } menu();", true),
+            (promised, "ask().then(parse).then(print);", false),
+            (promised, "function f(n) { return f(n - 1); } async function main() { f(await ask()); } main();", false),
+            (reopened, "ask((a) => ask(print));", true),
+            (reopened, "function menu() { ask(() => menu()); } menu();", true),
+            (reopened, "ask(print); module.exports = { ask };", false),
+            (shared, "function menu() { ask(() => menu()); } menu();", false),
+            (shared, "new Promise((done) => ask((a) => ask(done))).then(print);", false),
+            ("", "createInterface(io).question('', () => createInterface(io).question('', print));", true),
+            ("", "const question = () => lines.question(''); question().then(print);", false),
+            (
+                "",
+                "function main() { l = createInterface(io); const f = () => l.question('', () => f()); f() } main()",
+                false,
+            ),
+        ] {
+            assert_eq!(find("javascript", &[ask, source], None) == [Hint::LostLines], is_found, "{source}");
+        }
     }
 
     #[test]

@@ -7,6 +7,7 @@ mod hints;
 mod java;
 mod java_hints;
 mod javascript;
+mod javascript_hints;
 mod layout;
 pub mod libraries;
 mod named_paths;

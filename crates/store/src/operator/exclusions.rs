@@ -4,11 +4,12 @@
 
 use std::collections::HashMap;
 
-use diesel_async::{AsyncConnection, AsyncPgConnection};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::submission::operator;
 
 use crate::audit::{self, Action, Answered, DONE};
+use crate::db::sql::sql;
 use crate::delivery::lifecycle;
 use crate::delivery::transitions::{self, Exclusion};
 use crate::reports::selection::EXCLUDED;
@@ -60,6 +61,17 @@ pub struct ExclusionOrder<'a> {
 pub async fn change(pool: &Pool, ids: &[SubmissionId], asked: &ExclusionOrder<'_>) -> StoreResult<Vec<Answered<()>>> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| change_in(connection, ids, asked).await).await
+}
+
+/// Whether the submission was ever excluded or included. Each such change takes a generation number that, unlike that
+/// of a rejudge, has no request. The audit log could not tell, because it may expire before the submission.
+pub async fn was_changed(pool: &Pool, id: SubmissionId) -> StoreResult<bool> {
+    let statement = sql!(
+        "select exists (select from submissions s where s.id = {id}
+             and s.last_generation > (select count(*) from judge_requests r where r.submission_id = s.id))",
+        id = id.0
+    );
+    Ok(statement.get_result(&mut pool.get().await?).await?)
 }
 
 async fn change_in(

@@ -35,7 +35,8 @@ impl<'a> Planner<'a, '_> {
             self.skipped.extend(mains.iter().map(|one| (files[one.start].path.clone(), Skip::SeveralPrograms)));
             return Plan { project, skipped: self.skipped };
         }
-        let is_obvious = mains.len() == 1 && (candidates.len() == 1 || first == Rank::default());
+        let are_others_tests = candidates.iter().skip(1).all(|one| one.rank.is_named_test);
+        let is_obvious = mains.len() == 1 && (are_others_tests || first == Rank::default());
         project.is_choice_unclear = !is_obvious || first.is_named_draft;
         for (at, candidate) in candidates.iter().enumerate() {
             let File { path, name, .. } = &files[candidate.start];

@@ -208,6 +208,31 @@ fn a_test_is_neither_start_nor_part() {
 }
 
 #[test]
+fn a_tests_name_only_lowers_the_rank() {
+    let beside = |main, tester| [("main.py", main), ("purse.py", ""), ("purse_tester.py", tester)];
+    let tester = "import purse\nprint(input())";
+    check(&[
+        (&beside("print('Hi')", tester), "purse_tester.py purse.py"),
+        (&beside("print(input())", tester), "main.py"),
+    ]);
+    let doubt =
+        doubts_after(&beside("f()", "import purse\nf()"), |count| if count < 2 { "wrong_answer" } else { "accepted" });
+    assert!(doubt.contains("does worse than purse_tester.py"), "{doubt}");
+    assert_eq!(plan(&beside("print('Hi')", "import unittest, purse\nprint(input())")).project.starts.len(), 1);
+}
+
+#[test]
+fn an_exceeded_limit_counts_like_a_crash() {
+    for (verdict, is_withheld) in
+        [("time_limit_exceeded", true), ("output_limit_exceeded", true), ("wrong_answer", false)]
+    {
+        let project = judged(&[("a.py", "f('b.dat')"), ("b.dat", "\0")], |_| verdict);
+        let doubts = doubts::find(&project, &project.best().unwrap(), &Inventory::default(), &mut |_| Ok(Vec::new()));
+        assert_eq!(doubts[0].withholds_grade, is_withheld, "{verdict}");
+    }
+}
+
+#[test]
 fn the_main_file_is_marked_and_reads() {
     let reads = "print(input())";
     check(&[
