@@ -41,7 +41,7 @@ resources:
   # The sum in docs/operating/performance.md#memory.
   limits: { memory: 2097Mi }
 
-# Each replica's temporary folder, which holds uploads while they are checked.
+# Each replica's temporary folder, which holds the files of uploads and gradings.
 uploads:
   size: 4Gi
 
@@ -89,6 +89,7 @@ ingress:
   host: ""
   className: ""
   tlsSecret: ""
+  # Allow bodies of 256 MiB, and requests of an hour. A grading sends its progress every second, so it is never idle.
   annotations: {}
   # Also /heng, for a judge outside the cluster. Set env.BASE_URL too.
   callbacks: false
@@ -101,7 +102,8 @@ httpRoute:
   parentRefs: []
   annotations: {}
   callbacks: false
-  # For a whole request, such as an upload or a live page's stream. "" sets none, for gateways that refuse the field.
+  # For a whole request, such as an upload, a grading or a live page's stream.
+  # "" sets none, for gateways that refuse the field.
   timeout: 1h
 
 # Both need the Prometheus Operator. The labels are those by which your Prometheus selects them.

@@ -77,6 +77,7 @@ impl App {
         let open_files = OpenFiles::raise(&config.access);
         let options = api_options(&engine, pools.edge.clone(), &registry, open_files)?;
         let api = web::Data::new(Api::new(options, &intake_thread)?);
+        actix_rt::task::spawn_blocking(judge_relay_operations::grading::remove_abandoned);
         let connections = Connections::new(&config.access, open_files);
         Ok(App { config, engine, registry, pools, listener, verifier, api, connections, watchdog: Arc::new(watchdog) })
     }

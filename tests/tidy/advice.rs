@@ -11,8 +11,17 @@ use super::translations::with_plain_placeholders;
 use super::{PRODUCT, assert_none, code, files, sources};
 
 /// Messages use these as the name of a command, and not as a line to paste.
-const NAMES: [&str; 8] =
-    ["up", "judger", "backup", "restore", "drill run", "problems upload", "submissions undo-import", "tokens set"];
+const NAMES: [&str; 9] = [
+    "up",
+    "judger",
+    "backup",
+    "restore",
+    "drill run",
+    "problems upload",
+    "submissions submit",
+    "submissions undo-import",
+    "tokens set",
+];
 
 /// A name that neither a shell nor the parser takes without quoting.
 const AWKWARD: &str = "-Ann's $course";

@@ -100,6 +100,8 @@ pub enum ApiError {
     TooManyReports,
     /// 503: the replica shuts down before it could answer a wait.
     ShuttingDown,
+    /// 503: a grading has reached its deadline.
+    GradingUnfinished,
     /// 503: the stored copy of a problem's file differs from what was uploaded, or cannot be read.
     FileDamaged,
     /// 503: Redis did not answer in time.
@@ -169,6 +171,7 @@ impl ApiError {
             | ApiError::TooManyWaits(..)
             | ApiError::TooManyStreams(_)
             | ApiError::TooManyReports
+            | ApiError::GradingUnfinished
             | ApiError::ShuttingDown => StatusCode::SERVICE_UNAVAILABLE,
             ApiError::Internal => StatusCode::INTERNAL_SERVER_ERROR,
         }
@@ -215,6 +218,7 @@ impl ApiError {
             }
             ApiError::TooManyRuns => ("too-many-runs", "Too many runs are waiting"),
             ApiError::ShuttingDown => ("shutting-down", "This replica is shutting down"),
+            ApiError::GradingUnfinished => ("grading-unfinished", "The grading has reached its deadline"),
             ApiError::BodyTooSlow => ("body-too-slow", "The body did not arrive in time"),
             ApiError::KeyTaken(_) | ApiError::CommandKeyTaken(..) => {
                 ("idempotency-key-taken", "The idempotency key belongs to another request")
@@ -270,6 +274,9 @@ impl ApiError {
                 ApiError::StoreUnavailable.detail() + " If single submissions succeed, send the items in smaller batches."
             }
             ApiError::ShuttingDown => "Send the request again on a new connection.".to_owned(),
+            ApiError::GradingUnfinished => {
+                "Send the same files again to continue. The status shows whether judging is held up.".to_owned()
+            }
             ApiError::BadBody(what) => format!("{what}. Send one JSON document in UTF-8."),
             ApiError::Unauthenticated => {
                 "Send the header Authorization: Bearer <token> with a token that is neither revoked nor expired.".to_owned()
@@ -309,7 +316,7 @@ impl ApiError {
                 "The limit is {limit} bytes. Give large sources and data as files of type \"url\", or send fewer items \
                  at once."
             ),
-            ApiError::TooManyUploads => "Nothing was changed. Try again when another upload or download has ended.".to_owned(),
+            ApiError::TooManyUploads => "Nothing was changed. Try again when another upload, download or grading has ended.".to_owned(),
             ApiError::UploadTooLarge(limit) => format!(
                 "The limit is {limit} bytes. Leave out files that judging does not need, or raise JUDGE_RELAY_UPLOAD_BYTES."
             ),

@@ -5,6 +5,7 @@
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::{Modify, OpenApi};
 
+use super::admin::gradings::GradingEvent;
 use super::error::ProblemDetails;
 use super::routes::Documented;
 
@@ -31,7 +32,7 @@ pub fn document() -> serde_json::Value {
                        Errors are application/problem+json (RFC 9457)."
     ),
     paths(heng_update, heng_finish, heng_proof),
-    components(schemas(ProblemDetails)),
+    components(schemas(ProblemDetails, GradingEvent)),
     modifiers(&Bearer),
     tags(
         (name = "submissions", description = "Creating and reading submissions"),

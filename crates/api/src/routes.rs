@@ -75,6 +75,7 @@ routes! {
     admin::verifications => stop_verification,
     admin::verifications => store_time_limit,
     admin::verifications => read_verification,
+    admin::gradings => grade,
     admin::readers => list,
     admin::readers => forget,
     admin::bulk => redrive,

@@ -4,6 +4,7 @@ use chrono::{DateTime, Utc};
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use judge_relay_base::table::{Layout, table_or_shorter};
+pub(super) use judge_relay_operations::reports::plain_text::named;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::reports::journey::SubmissionRow;
 use judge_relay_store::reports::selection::{self, Count, Preview, Selection};
@@ -117,11 +118,6 @@ pub(super) fn preview(found: &Preview, would_be: &str) -> CommandOutput {
     let text =
         format!("{by}\n\n{}\n\n{} submissions would be {would_be}", submissions(&found.examples), number(found.total));
     CommandOutput { json, text, is_done: true }
-}
-
-/// An id with its display name, if it has one.
-pub(super) fn named(id: &str, name: Option<&str>) -> String {
-    name.map_or_else(|| id.to_owned(), |name| format!("{id} ({name})"))
 }
 
 /// Submissions as a table. A narrow terminal gets fewer columns, and then the short ids.

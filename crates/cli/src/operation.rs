@@ -12,10 +12,11 @@ use clap::Args;
 pub(super) use judge_relay_base::table::table;
 use judge_relay_base::telemetry::logging;
 use judge_relay_base::visible;
+pub(super) use judge_relay_operations::common::retry::{again, operate_again};
 use judge_relay_operations::common::shell;
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_store::db::pool::PoolOptions;
-use judge_relay_store::{Pool, StoreError, StoreResult};
+use judge_relay_store::{Pool, StoreResult};
 use judge_relay_stream::Streams;
 use serde::Serialize;
 
@@ -132,6 +133,7 @@ impl Operation {
             err!("judge-relay: set DATABASE_URL or pass --database-url postgres://user:password@host/database");
             err!("For an installation of `judge-relay up --data DIR`, set JUDGE_RELAY_DATA=DIR instead.");
             advise_on_package();
+            err!("If you have only the service's address and a token, use its dashboard: open ADDRESS/dashboard/.");
             return ExitCode::from(2);
         }
         logging::start("error");
@@ -199,34 +201,6 @@ pub(super) fn refusal(error: OperationError) -> StoreResult<CommandOutput> {
 pub(super) fn actor() -> String {
     let user = std::env::var("USER").or_else(|_| std::env::var("LOGNAME")).unwrap_or_default();
     if user.is_empty() { "command line".to_owned() } else { format!("command line of {user}") }
-}
-
-/// Retries a few times while PostgreSQL does not answer. Only for idempotent work.
-pub(super) async fn again<T>(work: impl AsyncFn() -> StoreResult<T>) -> StoreResult<T> {
-    const TRIES: u32 = 4;
-    const PAUSE: Duration = Duration::from_millis(500);
-    let mut tries = 1;
-    loop {
-        match work().await {
-            Err(StoreError::Unavailable { message: why, .. } | StoreError::Temporary { message: why, .. })
-                if tries < TRIES =>
-            {
-                log::warn!("PostgreSQL does not answer, retrying: {why}");
-                tokio::time::sleep(PAUSE * tries).await;
-                tries += 1;
-            }
-            other => return other,
-        }
-    }
-}
-
-/// The same for an idempotent operation.
-pub(super) async fn operate_again<T>(operation: impl AsyncFn() -> Outcome<T>) -> Outcome<T> {
-    again(async || match operation().await {
-        Err(OperationError::Store(error)) => Err(error),
-        other => Ok(other),
-    })
-    .await?
 }
 
 /// Formats a time to the second.

@@ -6,12 +6,14 @@ use std::process::ExitCode;
 use clap::Args;
 use judge_relay_grading::download::file_types::Extensions;
 use judge_relay_operations::delivery::languages::LanguageNames;
+use judge_relay_operations::delivery::submissions::from_file;
 use judge_relay_operations::problems::runs::{self, Run, RunInput, StartRun};
+use judge_relay_operations::reports::plain_text::text_of_details;
 use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::operation::{CommandOutput, Operation, refused};
+use super::operation::{CommandOutput, Operation, refused, table};
 use super::source_file::read_text;
 use super::{details, source_file, waiting};
 
@@ -46,7 +48,7 @@ pub struct Arguments {
     #[arg(long)]
     language: Option<String>,
     /// An option of the language, such as version=c++20; may be repeated.
-    #[arg(long, value_name = "NAME=VALUE", value_parser = source_file::parse_option)]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = from_file::parse_option)]
     option: Vec<(String, Value)>,
     /// The CPU time for each case, 200 to 10000. By default the problem's, or 2000.
     #[arg(long, value_name = "MS")]
@@ -68,9 +70,9 @@ impl Arguments {
         if files.filter(|file| file.as_os_str() == "-").count() > 1 {
             return Err("only one file can be standard input; name the others".to_owned());
         }
-        let language = source_file::language(&self.file, self.language.as_deref(), extensions)?;
+        let language = from_file::language(&self.file, self.language.as_deref(), extensions)?;
         let source = read_text(&self.file)?;
-        let options = source_file::options(&self.file, &source, language, &self.option);
+        let options = from_file::options(&self.file, &source, language, &self.option);
         let further_files = source_file::further_files(&self.file, &self.further)?;
         let mut cases = Vec::new();
         for (index, file) in self.input.iter().enumerate() {
@@ -96,7 +98,7 @@ impl Arguments {
 
 pub(super) fn run(arguments: &Arguments) -> ExitCode {
     arguments.operation.operate(async |session| {
-        let command = match arguments.to_command(&source_file::extensions(session.pool).await?) {
+        let command = match arguments.to_command(&from_file::extensions(session.pool).await?) {
             Ok(command) => command,
             Err(why) => return Ok(refused(why)),
         };
@@ -135,7 +137,8 @@ fn output(run: &Run) -> CommandOutput {
         lines.push(format!("the run has failed: {}", failure.reason));
         lines.extend(failure.detail.clone());
     }
-    let mut output = CommandOutput::of(run, lines.join("\n") + &details::text(&run.details), run.failure.is_none());
+    let mut output =
+        CommandOutput::of(run, lines.join("\n") + &text_of_details(&run.details, table), run.failure.is_none());
     details::add_checker_failure(run.checker_failure.as_ref(), &mut output);
     output
 }

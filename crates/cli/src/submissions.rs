@@ -16,6 +16,7 @@ use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::heng::request::Warning;
 use judge_relay_protocol::states::DeliveryState;
 use judge_relay_store::Pool;
+use judge_relay_store::delivery::submissions::tenant_problem;
 use judge_relay_store::events::webhooks::deliveries::{self, SubmissionWebhook};
 use judge_relay_store::operator::rejudge;
 use judge_relay_store::reports::journey;
@@ -122,7 +123,11 @@ pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
             Ok(CommandOutput::of(&count, number(count), true))
         }
         Verb::Find { text, after } => find(pool, tenant, text, *after).await,
-        Verb::Submit(submit) => super::submit::submit(session, submit).await,
+        Verb::Submit(submit) => match tenant_problem(tenant) {
+            Some(rule) => Ok(operation::refused(format!("--tenant {rule}"))),
+            None if submit.has_hand_ins() => super::submit_folder::submit(session, submit).await,
+            None => super::submit::submit(session, submit).await,
+        },
         Verb::Import(import) => Ok(super::import::import(pool, tenant, import).await?),
         Verb::Imports => Ok(super::import::runs(pool, tenant).await?),
         Verb::UndoImport { run, dry_run } => super::import::undo(session, *run, *dry_run).await,

@@ -13,22 +13,20 @@ use judge_relay_grading::hand_ins::pattern::Pattern;
 use judge_relay_grading::output_file::{are_separate, has_place};
 use judge_relay_operations::delivery::lanes;
 use judge_relay_operations::delivery::submissions::body::read_submission;
+use judge_relay_operations::delivery::submissions::from_file::{self, Template, language_of, parse_option};
 use judge_relay_operations::delivery::submissions::submit;
-use judge_relay_operations::reports::results::ResultFilter;
 use judge_relay_operations::reports::submissions::current_status::current_status;
 use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
-use judge_relay_protocol::problem::FurtherFiles;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::delivery::live_status;
-use judge_relay_store::delivery::submissions::{self, Mode};
+use judge_relay_store::delivery::submissions::Mode;
 use judge_relay_store::reports::journey::{self, Journey};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::operation::{CommandOutput, again, operate_again, refused};
 use super::refusal::describe;
-use super::source_file::{self, language_of, parse_option};
-use super::{details, waiting};
+use super::{details, source_file, waiting};
 
 #[derive(Args)]
 pub(super) struct Arguments {
@@ -43,7 +41,7 @@ pub(super) struct Arguments {
     further: Vec<PathBuf>,
     /// The uploaded problem that the program is for.
     #[arg(long, value_name = "ID")]
-    pub(super) problem: Option<String>,
+    problem: Option<String>,
     /// Whose program it is. Required with --problem, except for a folder.
     #[arg(long, value_name = "ID", requires = "problem")]
     user: Option<String>,
@@ -83,16 +81,16 @@ pub(super) struct Arguments {
     pub(super) feedback: Option<PathBuf>,
     /// The program's language. By default it follows from the file's extension.
     #[arg(long, requires = "problem")]
-    pub(super) language: Option<String>,
+    language: Option<String>,
     /// An option of the language, such as version=c++20; may be repeated. Java's className defaults to the file's name, if the source has that class.
     #[arg(long, value_name = "NAME=VALUE", requires = "problem", value_parser = parse_option)]
     option: Vec<(String, Value)>,
     /// The contest in which it counts.
     #[arg(long, value_name = "ID", requires = "problem")]
-    pub(super) contest: Option<String>,
+    contest: Option<String>,
     /// The course in which it counts.
     #[arg(long, value_name = "ID", requires = "problem")]
-    pub(super) course: Option<String>,
+    course: Option<String>,
     /// The idempotency key. The same key with the same content always returns the same submission. By default it is random.
     #[arg(long)]
     key: Option<String>,
@@ -103,22 +101,22 @@ pub(super) struct Arguments {
 
 impl Arguments {
     /// Whether FILE has the programs of many users.
-    fn has_hand_ins(&self) -> bool {
+    pub(super) fn has_hand_ins(&self) -> bool {
         self.file.is_dir() || (self.has_pattern() && is_zip(&self.file) && self.file.is_file())
     }
 
     /// Whether the teacher's pattern or a platform's finds the users.
-    pub(super) fn has_pattern(&self) -> bool {
+    fn has_pattern(&self) -> bool {
         self.pattern.is_some() || self.platform.is_some()
     }
 
-    /// The results of the problem, in the contest or course.
-    pub(super) fn result_filter(&self) -> ResultFilter {
-        ResultFilter {
-            contest_id: self.contest.clone(),
-            course_id: self.course.clone().filter(|_| self.contest.is_none()),
-            problem_id: self.problem.clone(),
-            ..ResultFilter::default()
+    pub(super) fn template(&self) -> Template {
+        Template {
+            problem: self.problem.clone().unwrap_or_default(),
+            contest: self.contest.clone(),
+            course: self.course.clone(),
+            language: self.language.clone(),
+            options: self.option.clone(),
         }
     }
 
@@ -177,7 +175,8 @@ impl Arguments {
         let file = &self.file;
         if self.problem.is_some() {
             let further = source_file::further_files(file, &self.further)?;
-            return self.body(file, &source_file::read_text(file)?, further.as_ref(), self.user.as_deref(), extensions);
+            let text = source_file::read_text(file)?;
+            return self.template().body(file, &text, further.as_ref(), self.user.as_deref(), extensions);
         }
         let shown = file.display();
         let bytes = source_file::read(file).map_err(|error| format!("{shown} cannot be read: {error}"))?;
@@ -187,31 +186,6 @@ impl Arguments {
         let is_source = language_of(file, extensions).is_some()
             && !text.trim_start_matches('\u{feff}').trim_start().starts_with('{');
         if is_source { Err(format!("{shown} is a program: pass --problem and --user")) } else { Ok(text) }
-    }
-
-    /// The body that the API would get for a program. `text` is that of `file`.
-    pub(super) fn body(
-        &self,
-        file: &Path,
-        text: &str,
-        further: Option<&FurtherFiles>,
-        user: Option<&str>,
-        extensions: &Extensions,
-    ) -> Result<String, String> {
-        let language = source_file::language(file, self.language.as_deref(), extensions)?;
-        let options = source_file::options(file, text, language, &self.option);
-        let has_scope = self.contest.is_some() || self.course.is_some();
-        let scope = has_scope.then(|| json!({"contest": self.contest, "course": self.course}));
-        let mut body = json!({
-            "problem_id": self.problem, "user_id": user, "language": language, "source": text,
-            "options": options, "scope": scope,
-        });
-        // The key of a hand-in follows from this text, so a program of one file must not get these fields.
-        if let Some(further) = further {
-            body["source_path"] = json!(further.source_path);
-            body["files"] = json!(further.texts);
-        }
-        Ok(body.to_string())
     }
 
     /// Names the options or the paths in the body, whichever the user has written.
@@ -229,16 +203,10 @@ impl Arguments {
 }
 
 pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
-    if let Some(rule) = submissions::tenant_problem(session.tenant) {
-        return Ok(refused(format!("--tenant {rule}")));
-    }
-    if arguments.has_hand_ins() {
-        return super::submit_folder::submit(session, arguments).await;
-    }
     if is_archive(&arguments.file) && arguments.language.is_none() {
         return Ok(refused(arguments.why_no_folder()));
     }
-    let extensions = again(async || source_file::extensions(session.pool).await).await?;
+    let extensions = again(async || from_file::extensions(session.pool).await).await?;
     let body = match arguments.body_of_files(&extensions) {
         Ok(body) => body,
         Err(why) => return Ok(refused(why)),

@@ -19,6 +19,7 @@ const CATALOGUES: &[&str] = &[
     // Values of enums and names of fields.
     include_str!("translations/words.tsv"),
     include_str!("translations/cutover.tsv"),
+    include_str!("translations/grading.tsv"),
     include_str!("translations/messages.tsv"),
     include_str!("translations/problems.tsv"),
     include_str!("translations/runs.tsv"),

@@ -4,7 +4,7 @@
 //!
 //! 1. [`download`] opens the teacher's folder or zip.
 //! 2. [`hand_ins`] finds each student's files.
-//! 3. [`projects`] finds the programs in those files. The command line submits them, and waits for the verdicts.
+//! 3. [`projects`] finds the programs in those files. The crate `operations` submits them, and waits for the verdicts.
 //! 4. [`grades`] gives each hand-in a grade, or the reason for none.
 //! 5. [`gradebook`] and [`feedback`] write the files for the learning platform.
 

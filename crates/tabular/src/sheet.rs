@@ -34,8 +34,19 @@ pub struct SheetRow {
 impl Sheet {
     /// Detects the encoding and the separator. Any damaged row is an error.
     pub fn read(input: impl Read) -> Result<Sheet, Error> {
+        Sheet::read_at_most(input, usize::MAX)
+    }
+
+    /// The same, but it refuses more cells than this.
+    pub fn read_at_most(input: impl Read, cells_max: usize) -> Result<Sheet, Error> {
+        let too_large = || Error::Format(format!("it has more than {cells_max} cells; remove rows or columns"));
         let mut text = Text::new(Box::new(input), None)?;
-        let dialect = skip_to_header(&mut text)?;
+        let separators = declared_separator(&mut text)?.map_or(SEPARATORS.to_vec(), |one| vec![one]);
+        // A row is split before its cells can be counted. Half of the separators may be within texts.
+        if text.rest().bytes().filter(|byte| separators.contains(byte)).count() / 2 > cells_max {
+            return Err(too_large());
+        }
+        let dialect = skip_to_header(&mut text, &separators)?;
         let header = next_cells(&mut text, dialect)?;
         let mut rows = Vec::new();
         while !text.rest().is_empty() {
@@ -53,6 +64,9 @@ impl Sheet {
                 cells.resize(header.len(), String::new());
                 rows.push(SheetRow { line, cells });
             }
+            if (rows.len() + 1) * header.len() > cells_max {
+                return Err(too_large());
+            }
         }
         Ok(Sheet { header, rows, guessed_word: text.guessed_sample })
     }
@@ -69,8 +83,7 @@ fn is_blank(cell: &str) -> bool {
 }
 
 /// Consumes the titles, and returns the dialect in which the header has the most values.
-fn skip_to_header(text: &mut Text<'_>) -> Result<Dialect, Error> {
-    let separators = declared_separator(text)?.map_or(SEPARATORS.to_vec(), |one| vec![one]);
+fn skip_to_header(text: &mut Text<'_>, separators: &[u8]) -> Result<Dialect, Error> {
     let line_end = text.line_end;
     let dialect = |separator| Dialect { separator, line_end, escapes: Some(Escapes::None), quotes: Some(Quotes::Csv) };
     for _ in 0..HEADER_LINES {

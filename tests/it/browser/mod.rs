@@ -7,6 +7,7 @@ mod broken_checker;
 mod comparison;
 mod cutover;
 mod driver;
+mod grading;
 mod guidance;
 mod jury;
 mod names;

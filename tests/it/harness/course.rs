@@ -45,3 +45,17 @@ pub async fn judge_echo(site: &TestApp<Processes>, source: &str) -> String {
     until(&site.database.client, &format!("select state from submissions where id = '{id}'"), "judged").await;
     id
 }
+
+/// The content type of [`form_of`].
+pub const FORM_TYPE: &str = "multipart/form-data; boundary=next-file";
+
+/// A multipart body with these files, by the names of their fields.
+pub fn form_of(files: &[(&str, &[u8])]) -> Vec<u8> {
+    let mut body = Vec::new();
+    for (name, content) in files {
+        let head = format!("Content-Disposition: form-data; name=\"{name}\"; filename=\"Übung 1/sent-name\"");
+        body.extend([b"--next-file\r\n", head.as_bytes(), b"\r\n\r\n", content, b"\r\n"].concat());
+    }
+    body.extend(b"--next-file--\r\n");
+    body
+}

@@ -12,6 +12,7 @@ use uuid::Uuid;
 
 use super::{ADMIN, SOURCE, api_with, submission};
 use crate::harness::app::{Answer, ApiOnly, TestApp};
+use crate::harness::course::{FORM_TYPE, form_of};
 use crate::harness::database::{connect, rows};
 use crate::harness::engine::PATIENCE;
 use crate::harness::socket::{Socket, follow, session_of, status_of};
@@ -189,14 +190,20 @@ impl Caller {
         let mac = Hmac::<sha2::Sha256>::new_from_slice(self.token.as_bytes()).unwrap();
         let form = hex::encode(mac.chain_update("judge-relay dashboard form").finalize().into_bytes());
         let (cookie, key) = (session_of(self.token), Uuid::new_v4().to_string());
-        let headers = [("Cookie", &*cookie), ("X-Judge-Relay-Form", &form), ("Idempotency-Key", &key)];
+        let mut headers = vec![("Cookie", &*cookie), ("X-Judge-Relay-Form", &form), ("Idempotency-Key", &key)];
         let bearer = if path.starts_with("/dashboard") { "" } else { self.token };
+        let mut path = path.to_owned();
         let body = match body {
             _ if method == "PUT" => crate::harness::problems::zip_of_pairs(&[("1", "1")]),
+            _ if path.ends_with("/gradings") => {
+                path += "?course_id=c";
+                headers.push(("Content-Type", FORM_TYPE));
+                form_of(&[("hand_ins", &crate::harness::problems::zip_of(&[("ann_101_9001_a.pdf", "")]))])
+            }
             Value::Null => Vec::new(),
             json => json.to_string().into_bytes(),
         };
-        scene.send(method, path, bearer, &headers, body).await
+        scene.send(method, &path, bearer, &headers, body).await
     }
 }
 

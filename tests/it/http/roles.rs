@@ -54,6 +54,7 @@ const ADDRESSES: &[(&str, &str, Role, &str)] = &[
     ("GET", "/v1/admin/problems/{problem_id}/cases/{number}", Role::Operator, "problems case"),
     ("GET", "/v1/admin/problems/{problem_id}/zip", Role::Operator, "problems download"),
     ("POST", "/v1/admin/problems/{problem_id}/verifications", Role::Operator, "problems verify"),
+    ("POST", "/v1/admin/problems/{problem_id}/gradings", Role::Operator, "submissions submit"),
     ("GET", "/v1/admin/verifications/{id}", Role::Operator, "problems verify"),
     ("POST", "/v1/admin/verifications/{id}:stop", Role::Operator, "problems verify"),
     ("POST", "/v1/admin/verifications/{id}:store-time-limit", Role::Operator, "problems verify"),

@@ -9,6 +9,7 @@ pub(super) mod data_losses;
 pub(super) mod dead_letter_actions;
 pub mod dead_letter_reads;
 pub(super) mod exclusions;
+pub(super) mod gradings;
 pub(super) mod judgings;
 pub mod lanes;
 pub mod outbox;

@@ -1,4 +1,4 @@
-//! Slots for uploads of problems. Each upload takes a thread and room for temporary files.
+//! Slots for uploads of problems, and for gradings. Each takes a thread and room for temporary files.
 
 use std::sync::{Arc, Mutex, Weak};
 

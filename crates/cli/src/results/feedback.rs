@@ -6,16 +6,16 @@ use std::path::Path;
 
 use judge_relay_base::visible;
 use judge_relay_grading::output_file::replace;
-use judge_relay_operations::reports::results::feedback::{self, Feedback};
-use judge_relay_operations::reports::results::{ResultCell, ResultRow, ResultTable};
+use judge_relay_operations::reports::plain_text::{text_of_points, text_of_submission};
+use judge_relay_operations::reports::results::feedback;
+use judge_relay_operations::reports::results::{ResultRow, ResultTable};
 use judge_relay_operations::{Outcome, Session};
 use unicode_normalization::UnicodeNormalization;
 use uuid::Uuid;
 
 use super::unwritable;
 use crate::conditions::named;
-use crate::details;
-use crate::operation::{operate_again, time};
+use crate::operation::operate_again;
 
 /// With four bytes for each, and a hash, a name stays below the 255 bytes that file systems allow.
 const NAME_CHARACTERS_MAX: usize = 50;
@@ -82,26 +82,4 @@ async fn text_of_user(session: Session<'_>, results: &ResultTable, row: &ResultR
         text.push('\n');
     }
     Ok(text)
-}
-
-pub(crate) fn text_of_points(cell: &ResultCell) -> String {
-    let mut text = match cell.score.zip(cell.max_score) {
-        Some((score, max_score)) => format!("points: {score} of {max_score}"),
-        None => format!("solved: {}", if cell.solved { "yes" } else { "no" }),
-    };
-    if cell.unjudged {
-        text += "\nA submission is not judged yet, so this result may change.";
-    }
-    text
-}
-
-pub(crate) fn text_of_submission(feedback: Option<&Feedback>) -> String {
-    let Some(feedback) = feedback else { return "The submission is no longer stored.".to_owned() };
-    let submission = &feedback.submission;
-    let mut text = submission.verdict.as_ref().map(|verdict| format!("verdict: {verdict}\n")).unwrap_or_default();
-    text += &format!("submission: {}, received {}", submission.id, time(submission.created_at));
-    if feedback.has_secret_files {
-        text += "\nThe problem has secret files. Output and messages that could quote them are left out.";
-    }
-    text + details::text(&feedback.details).as_str()
 }

@@ -1,6 +1,6 @@
 //! `results`: the table of users by problems.
 
-pub(crate) mod feedback;
+mod feedback;
 
 use std::io;
 use std::path::{Path, PathBuf};

@@ -1,79 +1,53 @@
-//! Where the results differ from the folder: submissions that count without a file, and files that do not count.
+//! Prints where the results differ from the folder: submissions that count without a file, and files that do not count.
 
-use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
 use judge_relay_grading::projects::graded::Graded;
 use judge_relay_operations::common::shell;
-use judge_relay_operations::reports::results::ResultFilter;
-use judge_relay_operations::{Outcome, Session};
-use judge_relay_store::reports::result_table::{self, CountedSubmission};
+use judge_relay_operations::grading::Mismatches;
+use judge_relay_store::reports::result_table::CountedSubmission;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::submitter::is_folder_key;
-use crate::operation::{again, table};
+use crate::operation::table;
 
 /// The most submissions from elsewhere that the text lists. A site may have thousands.
 const OTHERS_SHOWN: usize = 10;
 
-pub(super) struct Mismatches<'a> {
-    tenant: &'a str,
-    /// Whether the table is that of a contest or a course.
-    has_scope: bool,
-    /// Counted submissions that an earlier run has made for a user of this folder, and that this run has not repeated.
-    earlier: Vec<CountedSubmission>,
-    /// Counted submissions from a site, from another contest or course, or of users who are not in this folder.
-    others: Vec<CountedSubmission>,
+pub(super) struct MismatchLists<'a> {
+    pub tenant: &'a str,
+    pub counted: &'a Mismatches,
     /// Files whose submission is excluded.
-    excluded: Vec<&'a Graded>,
+    pub excluded: Vec<&'a Graded>,
 }
 
-impl<'a> Mismatches<'a> {
-    pub async fn read(session: Session<'a>, filter: &ResultFilter, graded: &'a [Graded]) -> Outcome<Mismatches<'a>> {
-        let counted = again(async || result_table::counted_submissions(session.pool, session.tenant, filter).await);
-        // If the best try of a program is excluded, its other tries must not go on counting unnoticed.
-        let other_tries = graded.iter().filter(|one| !one.is_excluded).flat_map(|one| one.other_tries.iter().copied());
-        let explained: HashSet<Uuid> = graded.iter().map(|one| one.id).chain(other_tries).collect();
-        let by_user: HashMap<&str, &Graded> = graded.iter().map(|one| (one.program.user.as_str(), one)).collect();
-        let has_scope = filter.contest_id.is_some() || filter.course_id.is_some();
-        let present = |one: &CountedSubmission| by_user.get(&*one.user_id).filter(|_| is_of_folder(one, has_scope));
-        let is_outdone = |one: &CountedSubmission| {
-            present(one)
-                .is_some_and(|now| now.is_accepted() && !now.is_excluded && one.score <= now.score.map(f64::from))
-        };
-        let unexplained = counted.await?.into_iter().filter(|one| !explained.contains(&one.id) && !is_outdone(one));
-        let (earlier, others) = unexplained.partition(|one| present(one).is_some());
-        let excluded = graded.iter().filter(|one| one.is_excluded).collect();
-        Ok(Mismatches { tenant: session.tenant, has_scope, earlier, others, excluded })
-    }
-
+impl MismatchLists<'_> {
     /// `path_of` gives the path by which the teacher knows a file.
     pub fn paragraphs(&self, path_of: impl Fn(&Path) -> String) -> Vec<String> {
         [self.earlier_text(), self.others_text(), self.excluded_text(path_of)].into_iter().flatten().collect()
     }
 
     fn earlier_text(&self) -> Option<String> {
-        (!self.earlier.is_empty()).then(|| {
+        (!self.counted.earlier.is_empty()).then(|| {
             format!(
                 "warning: submissions of earlier runs count too: {}. Their files are replaced, or are not\n\
                  the main file with the files that it gets now.\n{}\nTo count none of them, run:\n  {}",
-                self.earlier.len(),
-                list(&self.earlier),
-                self.command("exclude", self.earlier.iter().map(|one| one.id))
+                self.counted.earlier.len(),
+                list(&self.counted.earlier),
+                self.command("exclude", self.counted.earlier.iter().map(|one| one.id))
             )
         })
     }
 
     /// They may rightly count, so no command excludes them all.
     fn others_text(&self) -> Option<String> {
-        let shown = &self.others[..self.others.len().min(OTHERS_SHOWN)];
-        let rest = if shown.len() < self.others.len() { "\n... --json lists them all." } else { "" };
+        let shown = &self.counted.others[..self.counted.others.len().min(OTHERS_SHOWN)];
+        let rest = if shown.len() < self.counted.others.len() { "\n... --json lists them all." } else { "" };
         (!shown.is_empty()).then(|| {
             format!(
                 "note: submissions from elsewhere, such as your site or another folder, count too: {}.\n{}{rest}\n\
                  If one of them should not count, run `{} ID`.",
-                self.others.len(),
+                self.counted.others.len(),
                 list(shown),
                 self.command("exclude", [])
             )
@@ -95,15 +69,15 @@ impl<'a> Mismatches<'a> {
 
     pub fn unexplained_json(&self) -> Value {
         let item = |one: &CountedSubmission| {
-            let origin = if is_of_folder(one, self.has_scope) { "earlier_run" } else { "elsewhere" };
+            let origin = if self.counted.is_of_folder(one) { "earlier_run" } else { "elsewhere" };
             json!({
                 "id": one.id, "user_id": one.user_id, "submitted_at": one.submitted_at, "state": one.state,
                 "verdict": one.verdict, "score": one.score, "origin": origin,
                 "exclude_command": self.command("exclude", [one.id]),
             })
         };
-        let mut all = Vec::from_iter(self.earlier.iter().chain(&self.others));
-        all.sort_by_key(|one| (!is_of_folder(one, self.has_scope), &one.user_id));
+        let mut all = Vec::from_iter(self.counted.earlier.iter().chain(&self.counted.others));
+        all.sort_by_key(|one| (!self.counted.is_of_folder(one), &one.user_id));
         all.into_iter().map(item).collect()
     }
 
@@ -113,11 +87,6 @@ impl<'a> Mismatches<'a> {
         words.extend(ids.into_iter().map(|id| id.to_string()));
         words.join(" ")
     }
-}
-
-/// A table without a scope counts all contests and courses, whose grades are not this folder's to change.
-fn is_of_folder(submission: &CountedSubmission, has_scope: bool) -> bool {
-    is_folder_key(&submission.idempotency_key) && submission.has_scope == has_scope
 }
 
 fn list(submissions: &[CountedSubmission]) -> String {
@@ -149,8 +118,8 @@ mod tests {
             score: None,
         };
         let others = (0..=OTHERS_SHOWN).map(submission).collect();
-        let mismatches =
-            Mismatches { tenant: "night school", has_scope: true, earlier: Vec::new(), others, excluded: Vec::new() };
+        let counted = &Mismatches { others, ..Mismatches::default() };
+        let mismatches = MismatchLists { tenant: "night school", counted, excluded: Vec::new() };
         let text = mismatches.paragraphs(|file| file.display().to_string()).concat();
         assert_eq!(text.matches("pending").count(), OTHERS_SHOWN);
         assert!(text.contains("--json lists them all"), "{text}");

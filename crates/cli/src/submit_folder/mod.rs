@@ -1,27 +1,25 @@
 //! `submissions submit FOLDER` or `ZIP`: submits each user's program, waits for the verdicts, and prints the results.
 
-mod earlier;
-mod feedback;
-mod inputs;
-mod judging;
 mod mismatches;
-mod namesakes;
-mod problem_files;
 mod report;
-mod submitter;
-mod waiting;
+
+use std::cell::Cell;
+use std::fs;
+use std::path::Path;
+use std::time::{Duration, Instant};
 
 use judge_relay_base::visible;
-use judge_relay_grading::hand_ins::skip;
+use judge_relay_grading::grades::assignment::Policy;
+use judge_relay_operations::grading::{self, GradebookFile, Input, Limits, Options, Origin, Progress};
 use judge_relay_operations::{OperationError, Outcome, Session};
 
-use self::inputs::Inputs;
-use self::judging::{Judged, judge_all};
-use self::report::Report;
-use self::submitter::Submitter;
-use super::operation::{CommandOutput, again, refused};
-use super::source_file;
+use super::operation::{CommandOutput, refused};
 use super::submit::Arguments;
+
+/// The time between two lines about the hand-ins that are being submitted.
+const SUBMITTING_INTERVAL: Duration = Duration::from_secs(2);
+/// A line shows the progress after so many feedback files.
+const FEEDBACK_STEP: usize = 200;
 
 pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
     if arguments.file.is_dir() {
@@ -36,31 +34,61 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
 }
 
 async fn grade(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
-    let extensions = again(async || source_file::extensions(session.pool).await).await?;
-    let Inputs { ref download, layout, found, gradebook } = Inputs::read(session, arguments, &extensions).await?;
-    let namesakes = namesakes::find(session, &arguments.result_filter(), download, &found.programs).await?;
-    let submitter = Submitter::new(session, arguments, download.folder(), extensions).await?;
-    let Judged { graded, skipped, doubts } = match judge_all(&submitter, found).await {
-        Err(OperationError::Invalid(fields)) => return Ok(arguments.refusal(&fields)),
-        other => other?,
+    err!("reading {}", visible::line(&arguments.file.to_string_lossy()));
+    let options = Options {
+        template: arguments.template(),
+        origin: arguments.platform.map_or(Origin::Teacher, Origin::Platform),
+        pattern: arguments.pattern.clone(),
+        gradebook: arguments.gradebook.as_deref().map(read_gradebook).transpose()?,
+        column: arguments.column.clone(),
+        policy: Policy { scales: arguments.scale, keeps_grades: arguments.keep_grades },
+        with_feedback: arguments.feedback.is_some(),
+        limits: Limits::COMMAND,
     };
-    for line in skip::lines(&skipped) {
-        err!("{}", visible::line(&download.shown(&line)));
+    let next_line_at = Cell::new(Instant::now());
+    let hand_ins = Input::Local(arguments.file.clone());
+    match grading::grade(session, hand_ins, &options, &|progress| print(progress, &next_line_at)).await {
+        Ok(Some(report)) => Ok(report::output(report, session.tenant, arguments)),
+        Ok(None) => Ok(no_program(arguments)),
+        Err(OperationError::Invalid(fields)) => Ok(arguments.refusal(&fields)),
+        Err(other) => Err(other),
     }
-    for doubt in &doubts {
-        err!("{}", visible::line(&format!("check {}: {}", doubt.user, doubt.text)));
+}
+
+fn read_gradebook(file: &Path) -> Outcome<GradebookFile> {
+    let unreadable = |error| OperationError::NotNow(format!("--gradebook {} cannot be read: {error}", file.display()));
+    Ok(GradebookFile { name: file.to_owned(), content: fs::read(file).map_err(unreadable)? })
+}
+
+fn print(progress: Progress<'_>, next_line_at: &Cell<Instant>) {
+    match progress {
+        Progress::Submitting { number, total } if next_line_at.get() <= Instant::now() => {
+            err!("submitting hand-in {number} of {total}");
+            next_line_at.set(Instant::now() + SUBMITTING_INTERVAL);
+        }
+        Progress::Waiting(id) => {
+            err!("Submission {id} has no verdict yet. `judge-relay status` shows whether judging is held up.");
+        }
+        Progress::Judged { done, total, result } => {
+            let outcome = result.verdict.clone().unwrap_or_else(|| format!("{} as {}", result.state, result.id));
+            let note = if result.is_unchanged { " (unchanged)" } else { "" };
+            let choice = result.choice.as_ref().map(|choice| format!("; {choice}")).unwrap_or_default();
+            err!("[{done}/{total}] {}", visible::line(&format!("{}: {outcome}{note}{choice}", result.program.user)));
+        }
+        Progress::Feedback { done, total } if done.is_multiple_of(FEEDBACK_STEP) => {
+            err!("writing feedback: {done} of {total}");
+        }
+        Progress::Hint(hint) => err!("hint: {hint}"),
+        Progress::Note(line) | Progress::Warning(line) => err!("{}", visible::line(&line)),
+        Progress::Submitting { .. } | Progress::Feedback { .. } => {}
     }
-    for namesake in &namesakes {
-        err!("{}", visible::line(&format!("check {}: {}", namesake.user, namesake.describe())));
-    }
-    namesakes::warn_of_new_ids(session, &arguments.result_filter(), download, &graded).await?;
-    if graded.is_empty() {
-        let advice = match (&arguments.pattern, arguments.platform) {
-            (Some(_), _) => "--pattern must match a program's whole path below that folder",
-            (None, Some(_)) => "the lines that begin with `skipped` say why",
-            (None, None) => "it needs files such as ann.py or ann/main.py, or --platform, or --pattern",
-        };
-        return Ok(refused(format!("{} has no program to submit; {advice}", arguments.file.display())));
-    }
-    Report { download, layout, graded, skipped, doubts, namesakes }.output(session, arguments, gradebook.as_ref()).await
+}
+
+fn no_program(arguments: &Arguments) -> CommandOutput {
+    let advice = match (&arguments.pattern, arguments.platform) {
+        (Some(_), _) => "--pattern must match a program's whole path below that folder",
+        (None, Some(_)) => "the lines that begin with `skipped` say why",
+        (None, None) => "it needs files such as ann.py or ann/main.py, or --platform, or --pattern",
+    };
+    refused(format!("{} has no program to submit; {advice}", arguments.file.display()))
 }

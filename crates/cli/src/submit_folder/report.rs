@@ -1,27 +1,20 @@
 //! What the command prints and writes once all verdicts are there, and whether it has succeeded.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use judge_relay_base::{table, visible};
-use judge_relay_grading::download::Download;
-use judge_relay_grading::download::platforms::{Layout, Platform};
-use judge_relay_grading::feedback::is_zipped;
-use judge_relay_grading::gradebook::Gradebook;
-use judge_relay_grading::grades::hand_in::{HandIn, Run};
-use judge_relay_grading::grades::outcome::Outcome as HandInOutcome;
+use judge_relay_grading::download::platforms::Platform;
+use judge_relay_grading::feedback::{self, Written, is_zipped};
+use judge_relay_grading::gradebook::Summary;
 use judge_relay_grading::grades::table::{Row, Table};
 use judge_relay_grading::hand_ins::skip::Skip;
 use judge_relay_grading::output_file;
 use judge_relay_grading::projects::doubts::Doubt;
 use judge_relay_grading::projects::graded::Graded;
-use judge_relay_operations::reports::results::{self, ResultTable};
-use judge_relay_operations::{Outcome, Session};
+use judge_relay_operations::grading::{Namesake, Report};
 use serde_json::{Value, json};
 
-use super::feedback::Writer;
-use super::mismatches::Mismatches;
-use super::namesakes::Namesake;
+use super::mismatches::MismatchLists;
 use crate::operation::CommandOutput;
 use crate::submit::Arguments;
 
@@ -30,167 +23,135 @@ const TABLE_WIDTH: usize = 1 << 20;
 const ONLY_RESULTS: &str =
     "The lists above concern `judge-relay results`. The grades below come only from this download.";
 
-pub(super) struct Report<'a> {
-    pub download: &'a Download,
-    /// Only with `--platform`.
-    pub layout: Option<&'static Layout>,
-    pub graded: Vec<Graded>,
-    pub skipped: Vec<(PathBuf, Skip)>,
-    pub doubts: Vec<Doubt>,
-    pub namesakes: Vec<Namesake>,
-}
+pub(super) fn output(mut report: Report, tenant: &str, arguments: &Arguments) -> CommandOutput {
+    let filter = arguments.template().result_filter();
+    let excluded = report.graded.iter().filter(|one| one.is_excluded).collect();
+    let mismatches = MismatchLists { tenant, counted: &report.mismatches, excluded };
+    let mut is_done = report.is_complete();
+    let mut paragraphs = vec![counts_and_faults(&report)];
+    let mut json = json_of(&report);
+    json["unexplained_submissions"] = mismatches.unexplained_json();
+    json["results"] = json!(report.results);
+    let mismatches = mismatches.paragraphs(|file| report.shown(file));
+    if report.layout.is_some() {
+        json["hand_ins"] = json!(report.hand_ins);
+        report.hand_ins.sort_by_key(|row| row.need);
+        let remark = (!mismatches.is_empty()).then(|| ONLY_RESULTS.to_owned());
+        paragraphs.extend(mismatches.into_iter().chain(remark));
+        paragraphs.push(table_text(&report.hand_ins));
+        paragraphs.extend(crate::results::notes(&report.results, &filter));
+    } else {
+        paragraphs.push(crate::results::text(&report.results, &filter));
+        paragraphs.extend(mismatches);
+    }
 
-impl Report<'_> {
-    pub async fn output(
-        &self,
-        session: Session<'_>,
-        arguments: &Arguments,
-        gradebook: Option<&Gradebook>,
-    ) -> Outcome<CommandOutput> {
-        let filter = arguments.result_filter();
-        let results = results::whole(session, &filter).await?;
-        let mismatches = Mismatches::read(session, &filter, &self.graded).await?;
-
-        let assignment = gradebook.map(|gradebook| &gradebook.assignment);
-        let hand_ins = self.hand_ins(&results);
-        let outcomes = Vec::from_iter(hand_ins.into_iter().map(|one| HandInOutcome::decide(one, assignment)));
-
-        let failures = self.failures(&outcomes);
-        let mut is_done = failures.is_empty() && !outcomes.iter().any(HandInOutcome::lacks_grade);
-        let mut paragraphs = vec![[vec![self.counts()], failures].concat().join("\n")];
-        let mut json = self.json();
-        json["unexplained_submissions"] = mismatches.unexplained_json();
-        json["results"] = json!(results);
-        let mismatches = mismatches.paragraphs(|file| self.shown(file));
-        if self.layout.is_some() {
-            let remark = (!mismatches.is_empty()).then(|| ONLY_RESULTS.to_owned());
-            paragraphs.extend(mismatches.into_iter().chain(remark));
-            paragraphs.push(table_text(&outcomes));
-            paragraphs.extend(crate::results::notes(&results, &filter));
-            json["hand_ins"] = json!(Vec::from_iter(outcomes.iter().map(Row::of)));
-        } else {
-            paragraphs.push(crate::results::text(&results, &filter));
-            paragraphs.extend(mismatches);
-        }
-
-        let mut next_steps = Vec::from_iter(missing_grades(&outcomes));
-        if let Some((gradebook, target)) = gradebook.zip(arguments.grades.as_ref()) {
-            let filled = match output_file::write(target, gradebook.fill(&outcomes).as_bytes()) {
-                Ok(()) => {
-                    next_steps.push(gradebook.next_step(target));
-                    summary_of_grades(gradebook, &outcomes, target)
-                }
-                Err(error) => {
-                    let text = format!("{} cannot be written: {error}", target.display());
-                    CommandOutput { json: json!({ "error": text }), text, is_done: false }
-                }
-            };
-            is_done &= filled.is_done;
-            paragraphs.push(filled.text);
-            json["gradebook"] = filled.json;
-        }
-        if let Some(target) = &arguments.feedback {
-            let Report { download, doubts, .. } = self;
-            let writer = Writer { session, download, results: &results, outcomes: &outcomes, doubts };
-            let written = writer.write(&self.graded, target).await?;
-            is_done &= written.is_complete();
-            paragraphs.push(written.summary(target));
-            if arguments.platform == Some(Platform::Moodle) && is_zipped(target) && written.failures == 0 {
-                let target = target.display();
-                next_steps.push(format!(
-                    "After the grades, choose \"Upload multiple feedback files in a zip\" for {target}."
-                ));
+    let mut next_steps = Vec::from_iter(missing_grades(report.without_grade()));
+    if let Some((gradebook, target)) = report.gradebook.as_ref().zip(arguments.grades.as_ref()) {
+        let filled = match output_file::write(target, gradebook.csv.as_bytes()) {
+            Ok(()) => {
+                next_steps.push(how_to_import(arguments.platform, target));
+                summary_of_grades(&gradebook.summary, target)
             }
-            json["feedback"] =
-                written.files.iter().map(|(user, file)| (user.as_str(), file.to_string_lossy())).collect();
+            Err(error) => {
+                let text = format!("{} cannot be written: {error}", target.display());
+                CommandOutput { json: json!({ "error": text }), text, is_done: false }
+            }
+        };
+        is_done &= filled.is_done;
+        paragraphs.push(filled.text);
+        json["gradebook"] = filled.json;
+    }
+    if let Some(target) = &arguments.feedback {
+        let written = write_feedback(&report, target);
+        is_done &= written.is_complete();
+        paragraphs.push(written.summary(target));
+        if arguments.platform == Some(Platform::Moodle) && is_zipped(target) && written.failures == 0 {
+            let target = target.display();
+            next_steps
+                .push(format!("After the grades, choose \"Upload multiple feedback files in a zip\" for {target}."));
         }
-        paragraphs.extend((!next_steps.is_empty()).then(|| next_steps.join("\n")));
-        Ok(CommandOutput { json, text: paragraphs.join("\n\n"), is_done })
+        json["feedback"] = written.files.iter().map(|(user, file)| (user.as_str(), file.to_string_lossy())).collect();
     }
-
-    /// Empty without `--platform`.
-    fn hand_ins(&self, results: &ResultTable) -> Vec<HandIn> {
-        let Report { download, layout: Some(layout), graded, skipped, doubts, .. } = self else { return Vec::new() };
-        let outdated = results.items.iter().filter(|row| row.cells.values().any(|cell| cell.outdated));
-        let outdated = outdated.map(|row| row.user_id.as_str()).collect();
-        Run { download, layout, graded, skipped, doubts, outdated }.hand_ins()
-    }
-
-    fn shown(&self, file: &Path) -> String {
-        self.download.shown(&file.to_string_lossy())
-    }
-
-    fn counts(&self) -> String {
-        let unchanged = self.graded.iter().filter(|one| one.is_unchanged).count();
-        format!("hand-ins: {} submitted, {unchanged} unchanged", self.graded.len() - unchanged)
-    }
-
-    /// A line for each reason why a grade may be missing or too low.
-    fn failures(&self, outcomes: &[HandInOutcome<'_>]) -> Vec<String> {
-        let kept: BTreeSet<u64> =
-            outcomes.iter().filter(|one| one.is_kept()).filter_map(|one| one.hand_in.number).collect();
-        let needs_grade = |file: &Path| {
-            let path = self.download.relative(file);
-            let number = self.layout.and_then(|layout| layout.platform.recognise(&path)?.number());
-            number.is_none_or(|number| !kept.contains(&number))
-        };
-        let is_unjudged = self.graded.iter().any(|one| one.verdict.is_none() && needs_grade(&one.program.file));
-        let is_skipped = self.skipped.iter().any(|(file, why)| why.is_failure() && needs_grade(file));
-        let is_doubted = self.doubts.iter().any(|doubt| doubt.withholds_grade && needs_grade(&doubt.file));
-        let lines = [
-            (is_unjudged, "A submission is parked or cancelled. See `judge-relay status`, or rejudge it by its id."),
-            (is_skipped, "A program may have gone unjudged. The lines that begin with `skipped` say why."),
-            (is_doubted, "A grade may be too low. The lines that begin with `check` say why."),
-        ];
-        lines.into_iter().filter(|(applies, _)| *applies).map(|(_, line)| line.to_owned()).collect()
-    }
-
-    fn json(&self) -> Value {
-        let paths = |files: &[PathBuf]| files.iter().map(|file| self.shown(file)).collect::<Value>();
-        let submission = |Graded { program, used, id, is_excluded, is_unchanged, .. }: &Graded| {
-            json!({
-                "file": self.shown(&program.file), "user_id": program.user, "id": id,
-                "replayed": is_unchanged, "excluded": is_excluded, "uses": paths(used),
-            })
-        };
-        let skip = |(file, why): &(PathBuf, Skip)| {
-            let reason = self.download.shown(&why.to_string());
-            json!({ "file": self.shown(file), "reason": reason })
-        };
-        let namesake = |one: &Namesake| json!({ "user_id": one.user, "other_user_id": one.renamed });
-        let dependency = |doubt: &Doubt| {
-            json!({
-                "user_id": doubt.user, "file": self.shown(&doubt.file), "uses": paths(&doubt.others),
-                "reason": doubt.text,
-            })
-        };
-        json!({
-            "submissions": self.graded.iter().map(submission).collect::<Value>(),
-            "skipped": self.skipped.iter().map(skip).collect::<Value>(),
-            "dependencies": self.doubts.iter().filter(|doubt| doubt.withholds_grade).map(dependency).collect::<Value>(),
-            "namesakes": self.namesakes.iter().map(namesake).collect::<Value>(),
-        })
-    }
+    paragraphs.extend((!next_steps.is_empty()).then(|| next_steps.join("\n")));
+    CommandOutput { json, text: paragraphs.join("\n\n"), is_done }
 }
 
-/// The hand-ins that need the teacher come first.
-fn table_text(outcomes: &[HandInOutcome<'_>]) -> String {
-    let mut outcomes = Vec::from_iter(outcomes);
-    outcomes.sort_by_key(|one| (!one.lacks_grade(), one.hand_in.notes.is_empty()));
-    let Table { head, mut rows } = Table::of(&Vec::from_iter(outcomes.into_iter().map(Row::of)));
+fn counts_and_faults(report: &Report) -> String {
+    let unchanged = report.unchanged();
+    let mut lines = vec![format!("hand-ins: {} submitted, {unchanged} unchanged", report.graded.len() - unchanged)];
+    lines.extend(report.faults.iter().map(ToString::to_string));
+    lines.join("\n")
+}
+
+fn json_of(report: &Report) -> Value {
+    let paths = |files: &[PathBuf]| files.iter().map(|file| report.shown(file)).collect::<Value>();
+    let submission = |Graded { program, used, id, is_excluded, is_unchanged, .. }: &Graded| {
+        json!({
+            "file": report.shown(&program.file), "user_id": program.user, "id": id,
+            "replayed": is_unchanged, "excluded": is_excluded, "uses": paths(used),
+        })
+    };
+    let skip = |(file, why): &(PathBuf, Skip)| {
+        let reason = report.download.shown(&why.to_string());
+        json!({ "file": report.shown(file), "reason": reason })
+    };
+    let namesake = |one: &Namesake| json!({ "user_id": one.user, "other_user_id": one.renamed });
+    let dependency = |doubt: &Doubt| {
+        json!({
+            "user_id": doubt.user, "file": report.shown(&doubt.file), "uses": paths(&doubt.others),
+            "reason": doubt.text,
+        })
+    };
+    json!({
+        "submissions": report.graded.iter().map(submission).collect::<Value>(),
+        "skipped": report.skipped.iter().map(skip).collect::<Value>(),
+        "dependencies": report.doubts.iter().filter(|doubt| doubt.withholds_grade).map(dependency).collect::<Value>(),
+        "namesakes": report.namesakes.iter().map(namesake).collect::<Value>(),
+    })
+}
+
+fn table_text(hand_ins: &[Row]) -> String {
+    let Table { head, mut rows } = Table::of(hand_ins);
     rows.iter_mut().flatten().for_each(|cell| *cell = visible::line(cell));
     table::within(TABLE_WIDTH, &head, &rows)
 }
 
-fn missing_grades(outcomes: &[HandInOutcome<'_>]) -> Option<String> {
-    let count = outcomes.iter().filter(|outcome| outcome.lacks_grade()).count();
+fn missing_grades(count: usize) -> Option<String> {
     (count > 0).then(|| format!("Hand-ins without a grade: {count}. Follow their remarks, or grade them yourself."))
 }
 
-fn summary_of_grades(gradebook: &Gradebook, outcomes: &[HandInOutcome<'_>], target: &Path) -> CommandOutput {
-    let summary = gradebook.summary(outcomes);
+fn summary_of_grades(summary: &Summary, target: &Path) -> CommandOutput {
     let first = format!("wrote {}; grades in {:?}: {}", target.display(), summary.column, summary.filled);
     let lines = [vec![first], summary.lines()].concat();
     let text = lines.iter().map(|line| visible::line(line)).collect::<Vec<_>>().join("\n");
-    CommandOutput::of(&summary, text, summary.is_complete())
+    CommandOutput::of(summary, text, summary.is_complete())
+}
+
+fn how_to_import(platform: Option<Platform>, grades: &Path) -> String {
+    let file = grades.display();
+    match platform {
+        Some(Platform::Moodle) => format!(
+            "Next: in Moodle, choose \"Upload grading worksheet\" for {file}. After any earlier upload, tick\n\
+             \"Allow updating records that have been modified more recently\", or Moodle skips the new grades.\n\
+             With that box ticked, the upload overwrites grades and comments entered since the download.\n\
+             If there are any, download the worksheet again, and repeat this command."
+        ),
+        _ => format!(
+            "Next: in Canvas's gradebook, choose Import for {file}.\n\
+             Canvas imports every column, so export again and repeat this command if any grade has changed."
+        ),
+    }
+}
+
+fn write_feedback(report: &Report, target: &Path) -> Written {
+    let written = feedback::write(&report.feedback.files, target);
+    for error in &written.errors {
+        err!("{}", visible::line(&error.to_string()));
+    }
+    if let Some(example) = written.leftovers.first() {
+        let example = visible::line(&example.to_string_lossy());
+        let count = written.leftovers.len();
+        err!("warning: the feedback's folder has files that this run has not written: {count}, such as {example}");
+    }
+    Written { without_grade: report.feedback.without_grade, ..written }
 }

@@ -127,13 +127,18 @@ async function showFailure(error, form) {
   const texts = [problems ? "" : title, detail].filter(Boolean);
   const content = texts.map((text) => make("p", {}, apiText(text, form)));
   for (const { path, rule } of problems ?? []) content.push(make("p", {}, ...explainMistake(form, path, rule)));
+  // A form may offer a link for a mistake that has certain words.
+  for (const advice of form ? all(form, "template", "[data-advice-on]") : []) {
+    const applies = content.some((line) => line.textContent.includes(advice.dataset.adviceOn ?? ""));
+    if (applies) content.push(...all(document.importNode(advice.content, true), "p"));
+  }
   await ask(words.failed, content);
   showMarkedFields(form);
 }
 
 document.addEventListener("submit", async (event) => {
   const form = event.target;
-  if (!(form instanceof HTMLFormElement) || !form.matches(".act")) return;
+  if (!(form instanceof HTMLFormElement) || !form.matches(".act, #grading")) return;
   event.preventDefault();
   if (busyForms.has(form)) return;
   const button = event.submitter instanceof HTMLButtonElement ? event.submitter : all(form, "button")[0];
@@ -142,7 +147,9 @@ document.addEventListener("submit", async (event) => {
   // Unlike `disabled`, this lets the focus return to the button after a dialog.
   button.ariaDisabled = "true";
   try {
-    const action = button.dataset.run ? runProgram : act;
+    let action = act;
+    if (button.dataset.run) action = runProgram;
+    if (form.matches("#grading")) action = gradeHandIns;
     await action(form, button).catch((error) => showFailure(error, form));
   } finally {
     busyForms.delete(form);

@@ -28,6 +28,18 @@ function isWithin(path, whole) {
 }
 
 /**
+ * Puts the labels of a form's fields in place of the command's options, such as `--keep-grades`.
+ * @param {HTMLFormElement} form
+ * @param {string} text
+ */
+function withLabelsForFlags(form, text) {
+  return text.replace(/--[a-z-]+/g, (flag) => {
+    const field = labelledFields(form).find((field) => field.dataset.flag === flag);
+    return field ? fill(words.field, labelOf(field)) : flag;
+  });
+}
+
+/**
  * Puts the labels of a form's fields in place of their names, in a message of either language.
  * @param {HTMLFormElement} form
  * @param {string} text
@@ -35,7 +47,7 @@ function isWithin(path, whole) {
 function withFieldLabels(form, text) {
   const fields = labelledFields(form);
   const option = /(\b(?:the )?options? |选项 ?)?(?<![\w/.-])(`?)([a-z_]+)\2(?![\w/-]|\.\w)(=)?/g;
-  return text.replace(option, (whole, introduction, backtick, name, equals) => {
+  return withLabelsForFlags(form, text).replace(option, (whole, introduction, backtick, name, equals) => {
     const field = fields.find((field) => [name, `selection.${name}`].includes(field.name));
     // Without one of these signs, "name" or "points" is an ordinary word.
     if (!field || !(introduction || backtick || equals || name.includes("_"))) return whole;

@@ -7,6 +7,7 @@ mod cutover;
 mod dead_letters;
 mod differences;
 mod errors;
+mod grading;
 mod json;
 mod lanes;
 mod outbox;
@@ -62,6 +63,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         ["submissions", id, "request"] => json::request(context, id).await,
         ["submissions", id, "report"] => json::report(context, id).await,
         ["results"] => results::page(context).await,
+        ["grading"] => grading::page(context).await,
         ["runs", id] => submission::run::page(context, id).await,
         ["problems"] => problems::page(context).await,
         ["problems", id, "cases", number] => problem_case::page(context, id, number).await,

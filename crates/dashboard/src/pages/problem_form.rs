@@ -27,6 +27,9 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
             data-uploading=(context.label(L::UploadRuns)) data-unchanged=(context.label(L::UploadChangedNothing))
             data-labels=(problem_changes::labels(context)) {
             p.quiet { (context.label(L::UploadHelp)) }
+            template data-advice-on="download of hand-ins" {
+                p { a.button href=(context.to("grading")) { (context.label(L::GradeHandIns)) } }
+            }
             div.grid {
                 label {
                     span { (context.label(L::UploadZip)) }

@@ -25,6 +25,7 @@ macro_rules! wording {
 pub(crate) mod actors;
 mod common;
 mod cutover;
+mod grading;
 pub(crate) mod history;
 mod judgings;
 mod layout;

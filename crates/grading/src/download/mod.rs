@@ -3,40 +3,50 @@
 pub mod file_types;
 pub mod paths;
 pub mod platforms;
+pub mod temporary_folder;
 pub mod zips;
 
-use std::fs::Permissions;
 use std::io;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use tempfile::TempDir;
+use judge_relay_package::Input;
 
-/// The most bytes that a download may put into the temporary folder.
-const UNPACKED_BYTES_MAX: u64 = 2 << 30;
+use self::temporary_folder::TemporaryFolder;
 
 #[derive(Debug, thiserror::Error)]
 pub enum DownloadError {
-    #[error("there is no temporary folder for {zip}; check TMPDIR: {error}")]
-    NoTemporaryFolder { zip: PathBuf, error: io::Error },
-    #[error("{zip} cannot be unpacked: {error}. Download it again, or unpack it yourself and pass the folder")]
+    #[error("there is no temporary folder for {zip}; check TMPDIR: {cause}")]
+    NoTemporaryFolder { zip: PathBuf, cause: io::ErrorKind },
+    #[error(
+        "{zip} cannot be unpacked: {error}. Download it again or in parts, or unpack it yourself and grade the folder \
+         on the command line"
+    )]
     BadZip { zip: PathBuf, error: judge_relay_package::Error },
 }
 
 pub struct Download {
-    /// The folder or zip on the command line.
+    /// What messages call the folder or zip.
     pub given: PathBuf,
-    unpacked: Option<TempDir>,
+    unpacked: Option<TemporaryFolder>,
 }
 
 impl Download {
-    pub fn open(given: &Path) -> Result<Download, DownloadError> {
-        let unpacked = if given.is_dir() { None } else { Some(unpack(given)?) };
-        Ok(Download { given: given.to_owned(), unpacked })
+    /// A zip may put `bytes_max` into the temporary folder.
+    pub fn open(input: Input, bytes_max: u64) -> Result<Download, DownloadError> {
+        let given = match &input {
+            Input::Local(path) if path.is_dir() => return Ok(Download { given: path.clone(), unpacked: None }),
+            Input::Local(path) => path.clone(),
+            Input::Uploaded(_) => PathBuf::from("hand-ins.zip"),
+        };
+        let folder = TemporaryFolder::create()
+            .map_err(|error| DownloadError::NoTemporaryFolder { zip: given.clone(), cause: error.kind() })?;
+        judge_relay_package::unpack(input, folder.path(), bytes_max, zips::needed_bytes)
+            .map_err(|error| DownloadError::BadZip { zip: given.clone(), error })?;
+        Ok(Download { given, unpacked: Some(folder) })
     }
 
     pub fn folder(&self) -> &Path {
-        self.unpacked.as_ref().map_or(&self.given, TempDir::path)
+        self.unpacked.as_ref().map_or(&self.given, TemporaryFolder::path)
     }
 
     /// The text with the zip in place of the temporary folder: `homework.zip/ann.py`.
@@ -48,15 +58,4 @@ impl Download {
     pub fn relative(&self, file: &Path) -> String {
         paths::composed(file.strip_prefix(self.folder()).unwrap_or(file))
     }
-}
-
-fn unpack(file: &Path) -> Result<TempDir, DownloadError> {
-    let folder = tempfile::Builder::new()
-        .prefix("judge-relay-hand-ins-")
-        .permissions(Permissions::from_mode(0o700))
-        .tempdir()
-        .map_err(|error| DownloadError::NoTemporaryFolder { zip: file.to_owned(), error })?;
-    judge_relay_package::unpack(file, folder.path(), UNPACKED_BYTES_MAX)
-        .map_err(|error| DownloadError::BadZip { zip: file.to_owned(), error })?;
-    Ok(folder)
 }

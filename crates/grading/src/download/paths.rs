@@ -6,7 +6,8 @@ use unicode_normalization::UnicodeNormalization;
 
 /// macOS writes `ö` as two characters.
 pub fn composed(path: &Path) -> String {
-    path.to_string_lossy().nfc().collect()
+    let text = path.to_string_lossy();
+    if text.is_ascii() { text.into_owned() } else { text.nfc().collect() }
 }
 
 /// The path without its extension.

@@ -21,6 +21,11 @@ impl Platform {
         self.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
     }
 
+    pub fn of_option(value: &str) -> Option<Platform> {
+        let ignores_case = true;
+        Platform::from_str(value, ignores_case).ok()
+    }
+
     /// A path in a download.
     pub fn example(self) -> &'static str {
         match self {
@@ -166,6 +171,13 @@ fn readings(path: &str) -> impl Iterator<Item = PlatformPath<'_>> {
     std::iter::successors(all.next(), move |last| if last.layout.is_ambiguous { all.next() } else { None })
 }
 
+/// The platform that explains most of these relative paths. Canvas loses a tie, because its names are ambiguous.
+pub fn likeliest(paths: &[String]) -> Option<Platform> {
+    let fitting = |platform: &Platform| paths.iter().filter(|path| platform.recognise(path).is_some()).count();
+    let best = [Platform::Canvas, Platform::Blackboard, Platform::Moodle].into_iter().max_by_key(fitting);
+    best.filter(|platform| fitting(platform) > 0)
+}
+
 /// The layout of a download with these relative paths.
 pub fn of_download<'a>(paths: impl Iterator<Item = &'a str>) -> Option<&'static Layout> {
     // macOS puts a file `._NAME` beside each file.
@@ -203,6 +215,8 @@ mod tests {
             ("leeann_7_text.html", Platform::Canvas, "7"),
         ] {
             assert_eq!(platform.recognise(path).map(|known| known.student), Some(student), "{path}");
+            let is_ambiguous = path.contains("Screenshot");
+            assert!(is_ambiguous || likeliest(&[path.to_owned(), "notes.txt".to_owned()]) == Some(platform), "{path}");
             assert_eq!(recognise_for(student.rsplit('_').next().unwrap(), path).unwrap().student, student);
         }
     }

@@ -1,18 +1,23 @@
 //! Reads a student's zip like a folder. A file within it has a path such as `ann/homework.zip/src/main.py`.
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use judge_relay_package::Archive;
 use judge_relay_protocol::job::SOURCE_BYTES_MAX;
+use judge_relay_protocol::languages::language_of_extension;
+
+use super::paths::folder;
 
 /// A source may shrink when it is converted to UTF-8.
-const FILE_BYTES_MAX: usize = 4 * SOURCE_BYTES_MAX;
+pub const FILE_BYTES_MAX: usize = 4 * SOURCE_BYTES_MAX;
 /// A submission has a folder only if a file is in it. This file need not exist, and reads as empty.
 pub const FOLDER_MARKER: &str = "judge-relay-empty-folder";
+/// Each entry of such a folder is a library.
+pub const LIBRARY_FOLDERS: [&str; 2] = ["node_modules", "site-packages"];
+/// It is more than one, because the only program of a hand-in is submitted even if it seems to be a tool's.
+const BULK_SOURCES_LISTED: usize = 2;
 
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
@@ -28,10 +33,23 @@ pub fn is_zip(file: &Path) -> bool {
     file.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("zip"))
 }
 
-/// The paths of the files in a zip.
+/// How much of a download's file must be unpacked. The beginning of a large one shows that it cannot be submitted.
+pub(super) fn needed_bytes(name: &str) -> u64 {
+    if is_zip(Path::new(name)) { u64::MAX } else { FILE_BYTES_MAX as u64 + 1 }
+}
+
+/// Whether a file belongs to a library or a build. A hand-in can have thousands of them, and none is submitted.
+pub fn is_bulk(path: &str) -> bool {
+    let is_of_build = |name: &str| matches!(name, "CMakeFiles" | "__pycache__") || name.starts_with("cmake-build-");
+    path.ends_with(".class") || folder(path).split('/').any(|name| LIBRARY_FOLDERS.contains(&name) || is_of_build(name))
+}
+
+/// The paths of the files in a zip. A few sources stand for all its [bulk](is_bulk).
 pub fn members(zip: &Path) -> Result<Vec<PathBuf>, ReadError> {
-    let archive = Archive::open(zip)?;
-    Ok(archive.paths().map(|path| zip.join(path)).collect())
+    let (bulk, own): (Vec<_>, Vec<_>) = Archive::open(zip)?.paths().partition(|path| is_bulk(path));
+    let is_source = |path: &&String| path.rsplit('.').next().and_then(language_of_extension).is_some();
+    let examples = bulk.iter().filter(is_source).take(BULK_SOURCES_LISTED);
+    Ok(own.iter().chain(examples).map(|path| zip.join(path)).collect())
 }
 
 /// The zip that has this file, and the file's path within it.
@@ -45,9 +63,9 @@ pub fn on_disk(file: &Path) -> &Path {
     split(file).map_or(file, |(zip, _)| zip)
 }
 
-/// Reads the files of one hand-in. It keeps their zips open, so it must not outlast the hand-in.
+/// Reads the files of one hand-in. It keeps the last zip open, whose list of entries may be large.
 #[derive(Default)]
-pub struct Reader(BTreeMap<PathBuf, Archive>);
+pub struct Reader(Option<(PathBuf, Archive)>);
 
 impl Reader {
     pub fn read(&mut self, file: &Path) -> Result<Vec<u8>, ReadError> {
@@ -55,9 +73,9 @@ impl Reader {
             return Ok(Vec::new());
         }
         let Some((zip, member)) = split(file) else { return read_from_disk(file) };
-        let archive = match self.0.entry(zip.to_owned()) {
-            Entry::Occupied(entry) => entry.into_mut(),
-            Entry::Vacant(entry) => entry.insert(Archive::open(zip)?),
+        let (_, archive) = match self.0.take().filter(|(last, _)| last == zip) {
+            Some(open) => self.0.insert(open),
+            None => self.0.insert((zip.to_owned(), Archive::open(zip)?)),
         };
         archive.read(&member.to_string_lossy(), FILE_BYTES_MAX).map_err(ReadError::Zip)
     }

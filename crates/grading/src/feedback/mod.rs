@@ -16,8 +16,8 @@ pub fn is_zipped(target: &Path) -> bool {
     zips::is_zip(target) && !target.is_dir()
 }
 
-pub struct FeedbackFile<'a> {
-    pub user: &'a str,
+pub struct FeedbackFile {
+    pub user: String,
     /// Within the folder or the zip.
     pub path: PathBuf,
     pub text: String,
@@ -91,19 +91,23 @@ pub fn text_of_grade(outcome: &Outcome<'_>) -> String {
     }
 }
 
-pub fn write(files: &[FeedbackFile<'_>], target: &Path) -> Written {
+pub fn write(files: &[FeedbackFile], target: &Path) -> Written {
     if is_zipped(target) { write_zip(files, target) } else { write_folder(files, target) }
 }
 
-fn write_zip(files: &[FeedbackFile<'_>], target: &Path) -> Written {
+/// The zip that Moodle takes.
+pub fn pack(files: &[FeedbackFile]) -> io::Result<Vec<u8>> {
     let paths: Vec<String> = files.iter().map(|file| path_for_moodle(&file.path)).collect();
-    let zip =
-        judge_relay_package::pack(paths.iter().zip(files).map(|(path, file)| (path.as_str(), file.text.as_str())));
-    if let Err(error) = zip.map_err(io::Error::other).and_then(|zip| output_file::write(target, &zip)) {
+    let texts = paths.iter().zip(files).map(|(path, file)| (path.as_str(), file.text.as_str()));
+    judge_relay_package::pack(texts).map_err(io::Error::other)
+}
+
+fn write_zip(files: &[FeedbackFile], target: &Path) -> Written {
+    if let Err(error) = pack(files).and_then(|zip| output_file::write(target, &zip)) {
         let errors = vec![WriteError { file: target.to_owned(), error }];
         return Written { failures: files.len(), errors, ..Written::default() };
     }
-    let files = files.iter().zip(paths).map(|(file, path)| (file.user.to_owned(), target.join(path)));
+    let files = files.iter().map(|file| (file.user.clone(), target.join(path_for_moodle(&file.path))));
     Written { files: files.collect(), ..Written::default() }
 }
 
@@ -115,12 +119,12 @@ fn path_for_moodle(path: &Path) -> String {
 }
 
 /// A file that cannot be written is reported, and does not keep the other students from theirs.
-fn write_folder(files: &[FeedbackFile<'_>], target: &Path) -> Written {
+fn write_folder(files: &[FeedbackFile], target: &Path) -> Written {
     let mut written = Written::default();
     for FeedbackFile { user, path, text } in files {
         let file = target.join(path);
         match write_file(&file, text) {
-            Ok(()) => drop(written.files.insert((*user).to_owned(), file)),
+            Ok(()) => drop(written.files.insert(user.clone(), file)),
             Err(error) => {
                 written.failures += 1;
                 written.errors.push(WriteError { file, error });

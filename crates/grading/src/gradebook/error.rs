@@ -5,17 +5,17 @@ use std::path::PathBuf;
 use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_tabular::quoted;
 
-const MOODLE_ADVICE: &str = "pass the file of \"Download grading worksheet\", with its columns in their order";
+const MOODLE_ADVICE: &str = "use the file of \"Download grading worksheet\", with its columns in their order";
 const SCALE_ADVICE: &str = "Grade the assignment in points, not on a scale";
-const CANVAS_ADVICE: &str = "pass the file of Export in Canvas's gradebook";
+const CANVAS_ADVICE: &str = "use the file of Export in Canvas's gradebook";
 
 #[derive(Debug, thiserror::Error)]
 pub enum GradebookError {
-    #[error("--gradebook {file}: {error}")]
+    #[error("{file} cannot be filled with grades: {error}")]
     Sheet { file: PathBuf, error: SheetError },
     #[error(
-        "{group:?} is a group in {file}, and a group's hand-in has no participant number. Leave out --gradebook and \
-         --grades, and enter the grades in Moodle. Do not upload the files of --feedback to Moodle 4.1.0 to 4.1.4, \
+        "{group:?} is a group in {file}, and a group's hand-in has no participant number. Grade without the \
+         gradebook, and enter the grades in Moodle. Do not upload the feedback files to Moodle 4.1.0 to 4.1.4, \
          4.2.0 or 4.2.1, which may give them to other students"
     )]
     Group { file: PathBuf, group: String },
@@ -30,14 +30,14 @@ pub enum GradebookError {
 pub enum SheetError {
     #[error(transparent)]
     Unreadable(#[from] judge_relay_tabular::Error),
-    #[error("gradebooks are not supported for {0}; leave out --gradebook and --grades")]
+    #[error("gradebooks are not supported for {0}; grade without one")]
     Unsupported(&'static str),
     #[error("line {line} repeats the number of {student}; keep one row")]
     RepeatedNumber { line: u64, student: String },
     #[error("the assignment's maximum is 0; give the assignment points, and download this file again")]
     MaximumIsZero,
     #[error(
-        "the problem has {points} points, but the assignment's maximum is {maximum}. Pass --scale to convert the \
+        "the problem has {points} points, but the assignment's maximum is {maximum}. Use --scale to convert the \
          grades, or change the maximum and download this file again"
     )]
     MaximumTooLow { points: Points, maximum: Points },
@@ -68,6 +68,6 @@ pub enum SheetError {
     NoPointsPossible(String),
     #[error("it has no assignment; publish yours, and {CANVAS_ADVICE}")]
     NoAssignment,
-    #[error("{} does not name one assignment; pass --column with one of {columns}", quoted(.name))]
+    #[error("{} does not name one assignment; use --column with one of {columns}", quoted(.name))]
     UnclearAssignment { name: String, columns: String },
 }

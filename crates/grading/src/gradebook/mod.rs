@@ -7,7 +7,6 @@ mod moodle;
 mod summary;
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::path::Path;
 
 use judge_relay_protocol::problem::scoring::Points;
@@ -45,8 +44,14 @@ pub struct Options<'a> {
 }
 
 impl Gradebook {
-    pub fn read(file: &Path, options: Options<'_>) -> Result<Gradebook, GradebookError> {
-        let sheet = File::open(file).map_err(Into::into).and_then(Sheet::read).map_err(SheetError::Unreadable);
+    /// `file` is what messages call it.
+    pub fn read(
+        file: &Path,
+        content: &[u8],
+        cells_max: usize,
+        options: Options<'_>,
+    ) -> Result<Gradebook, GradebookError> {
+        let sheet = Sheet::read_at_most(content, cells_max).map_err(SheetError::Unreadable);
         let gradebook = sheet.and_then(|sheet| Gradebook::of(sheet, options));
         gradebook.map_err(|error| GradebookError::Sheet { file: file.to_owned(), error })
     }
@@ -137,14 +142,13 @@ impl Gradebook {
             )
         });
         let of_locks = students.values().any(|student| matches!(student.lock, Lock::Unknown(_))).then(|| {
-            "some grades are locked, and Moodle will not import them. See the column \"can be changed\" above"
-                .to_owned()
+            "some grades are locked, and Moodle will not import them. See the column \"can be changed\"".to_owned()
         });
         let of_points = match self.problem_points {
             Some(points) if policy.scales || are_alike(points, maximum) => None,
             Some(points) => Some(format!(
                 "the problem has {points} points, but the assignment's maximum is {maximum}. To convert the grades, \
-                 pass --scale"
+                 use --scale"
             )),
             None => Some(format!("the problem has no points, so a solution gets {maximum}, and anything else 0")),
         };
@@ -158,23 +162,6 @@ impl Gradebook {
             )
         });
         of_encoding.into_iter().chain(of_comments).chain(of_locks).chain(of_points).chain(of_zeros).collect()
-    }
-
-    /// What to do with the new file.
-    pub fn next_step(&self, file: &Path) -> String {
-        let file = file.display();
-        match self.platform {
-            Platform::Moodle => format!(
-                "Next: in Moodle, choose \"Upload grading worksheet\" for {file}. After any earlier upload, tick\n\
-                 \"Allow updating records that have been modified more recently\", or Moodle skips the new grades.\n\
-                 With that box ticked, the upload overwrites grades and comments entered since the download.\n\
-                 If there are any, download the worksheet again, and repeat this command."
-            ),
-            _ => format!(
-                "Next: in Canvas's gradebook, choose Import for {file}.\n\
-                 Canvas imports every column, so export again and repeat this command if any grade has changed."
-            ),
-        }
     }
 }
 

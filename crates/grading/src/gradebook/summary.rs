@@ -65,11 +65,17 @@ impl Summary {
     /// What the table of hand-ins does not show.
     pub fn lines(&self) -> Vec<String> {
         let mut lines = Vec::from_iter(self.without_hand_in.iter().map(|student| format!("no hand-in from {student}")));
-        lines.extend(self.warnings.iter().map(|warning| format!("warning: {warning}")));
+        lines.extend(self.all_warnings().iter().map(|warning| format!("warning: {warning}")));
+        lines
+    }
+
+    /// With the one about replaced grades.
+    pub fn all_warnings(&self) -> Vec<String> {
+        let mut warnings = self.warnings.clone();
         if !self.replaced.is_empty() {
             let count = self.replaced.len();
-            lines.push(format!("warning: grades replaced: {count}. To fill only empty cells, pass --keep-grades"));
+            warnings.push(format!("grades replaced: {count}. To fill only empty cells, use --keep-grades"));
         }
-        lines
+        warnings
     }
 }

@@ -83,7 +83,7 @@ fn a_row_gets_the_grade_of_its_number() {
             "no hand-in from Cy Wu (Participant 53)",
             "warning: Moodle 5.3 does not import a grade of 0, so the cell stays as it was. After the upload, check \
              these students, and enter their 0 with \"Quick grading\": Ann Lee (Participant 51)",
-            "warning: grades replaced: 1. To fill only empty cells, pass --keep-grades",
+            "warning: grades replaced: 1. To fill only empty cells, use --keep-grades",
         ]
     );
 }
@@ -166,7 +166,7 @@ fn canvas_keeps_an_excused_student() {
 fn another_maximum_is_named() {
     let gradebook = moodle(&format!("{ENGLISH}\nParticipant 1,Ann,-,,100.00,Yes,")).unwrap();
     let (grades, lines) = fill(&gradebook, [(1, hand_in(None, 12.0))]);
-    assert!(grades == ["12"] && lines[1].contains("maximum is 100. To convert the grades, pass --scale"), "{lines:?}");
+    assert!(grades == ["12"] && lines[1].contains("maximum is 100. To convert the grades, use --scale"), "{lines:?}");
     let gradebook = Gradebook { problem_points: None, ..gradebook };
     for (is_solved, grade) in [(true, "100"), (false, "0")] {
         let best = Some(Score { points: None, is_solved, max_points: None });
@@ -212,7 +212,7 @@ fn points_are_scaled() {
 #[test]
 fn a_low_maximum_is_refused() {
     assert!(only_ann(",8,Yes", Policy::default()).is_ok());
-    assert!(only_ann(",7.99,Yes", Policy::default()).err().unwrap().contains("Pass --scale"));
+    assert!(only_ann(",7.99,Yes", Policy::default()).err().unwrap().contains("Use --scale"));
     assert!(only_ann("2,0,Yes", SCALE).err().unwrap().contains("maximum is 0"));
 }
 

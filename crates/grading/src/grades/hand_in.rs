@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use judge_relay_protocol::problem::scoring::Points;
+use uuid::Uuid;
 
 use crate::download::Download;
 use crate::download::platforms::{Layout, PlatformPath};
@@ -61,6 +62,8 @@ pub struct HandIn {
     /// A path of it, for messages.
     pub file: String,
     pub best: Option<Score>,
+    /// The submission with the best score, or else any.
+    pub submission_id: Option<Uuid>,
     /// Names the start, if the teacher may expect another one.
     pub choice: Option<String>,
     /// Why it has failed. Only a zero shows them.
@@ -101,6 +104,9 @@ impl Run<'_> {
             let Some(hand_in) = self.owner(&mut all, &one.program.file, Some(user)) else { continue };
             hand_in.student = one.program.name.as_ref().map_or_else(|| user.clone(), |name| format!("{name} ({user})"));
             hand_in.users.insert(user.clone());
+            if Score::of(one) >= hand_in.best {
+                hand_in.submission_id = Some(one.id);
+            }
             if !one.is_excluded {
                 hand_in.best = hand_in.best.max(Score::of(one));
                 hand_in.choice.clone_from(&one.choice);

@@ -37,7 +37,7 @@ pub enum NoGrade {
     NoRow(u64),
     #[error("the hand-in with this number is from {0}, and gets no feedback")]
     OtherName(String),
-    #[error("the grade {0} exceeds the maximum; pass --scale, or grade it yourself")]
+    #[error("the grade {0} exceeds the maximum; use --scale, or grade it yourself")]
     AboveMaximum(Points),
     #[error("the cell has {}; empty it to get the grade", quoted(.0))]
     TextInCell(String),

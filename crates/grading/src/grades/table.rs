@@ -1,7 +1,8 @@
-//! The table of hand-ins, for the terminal and for `--json`.
+//! The table of hand-ins, for the terminal, for `--json` and for the API.
 
 use judge_relay_protocol::problem::scoring::Points;
 use serde::Serialize;
+use uuid::Uuid;
 
 use super::assignment::Lock;
 use super::hand_in::Score;
@@ -23,6 +24,19 @@ pub struct Row {
     pub status: Option<String>,
     pub can_be_changed: Option<String>,
     pub remark: Option<String>,
+    #[serde(skip)]
+    pub submission_id: Option<Uuid>,
+    #[serde(skip)]
+    pub need: Need,
+}
+
+/// What a hand-in needs from the teacher, the most urgent first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Need {
+    Grade,
+    /// It has a doubt that withholds no grade.
+    Check,
+    Nothing,
 }
 
 impl Row {
@@ -49,6 +63,14 @@ impl Row {
                 _ => None,
             },
             remark: (!remarks.is_empty()).then(|| remarks.join("; ")),
+            submission_id: hand_in.submission_id,
+            need: if outcome.lacks_grade() {
+                Need::Grade
+            } else if hand_in.notes.is_empty() {
+                Need::Nothing
+            } else {
+                Need::Check
+            },
         }
     }
 

@@ -63,6 +63,9 @@ impl Pattern {
         let mut chosen = BTreeSet::new();
         for member in zips::members(zip).ok()? {
             let within = relative(zip, &member);
+            if zips::is_bulk(&within) {
+                continue;
+            }
             let paths = [format!("{}/{within}", paths::stem(&path)), [before_name, paths::file_name(&within)].concat()];
             if let Some(one) = paths.iter().find_map(|path| self.read(folder, zip, path, namesakes).ok()) {
                 matches.push(one);

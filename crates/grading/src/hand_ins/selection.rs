@@ -15,6 +15,12 @@ const GROUP_DIGITS_MAX: usize = 2;
 #[derive(Debug, thiserror::Error)]
 pub enum SelectionError {
     #[error(
+        "the zip is no download from Moodle, Canvas or Blackboard. It needs paths such as {:?}, with no folder \
+         around them",
+        Platform::Moodle.example()
+    )]
+    NoPlatform,
+    #[error(
         "--platform {} needs paths such as {:?} directly in {download}, which has none",
         platform.option(),
         platform.example()
@@ -24,7 +30,8 @@ pub enum SelectionError {
     NoAnonymousIds(&'static Layout),
     #[error(
         "this is the download of a Canvas quiz, for which no gradebook can be filled. To grade its question {0}, \
-         replace --platform by --pattern '(?<name>[^/]*?)(?<user>\\d+)_question_{0}_\\d+_.+'"
+         use the command line, and replace --platform by \
+         --pattern '(?<name>[^/]*?)(?<user>\\d+)_question_{0}_\\d+_.+'"
     )]
     CanvasQuiz(String),
     #[error(
@@ -84,7 +91,7 @@ impl Selector<'_> {
 }
 
 fn advice(Layout { platform, pattern, .. }: &Layout) -> String {
-    format!("To give each student one row, pass --platform {}, or --pattern '{pattern}'", platform.option())
+    format!("To give each student one row, use --platform {}, or --pattern '{pattern}'", platform.option())
 }
 
 /// The relative paths of the files that are not hidden.

@@ -12,14 +12,14 @@ use super::names;
 use super::plan::Read;
 use super::tries::Start;
 use crate::download::paths::{composed, file_name, folder, stem};
-use crate::download::zips;
+use crate::download::zips::{self, LIBRARY_FOLDERS};
 use crate::hand_ins::files::{Program, plain_files};
 use crate::hand_ins::skip::Skip;
 
-/// Each entry of such a folder is a library.
-const LIBRARY_FOLDERS: [&str; 2] = ["node_modules", "site-packages"];
 /// The files that list the libraries which a project needs.
 const MANIFESTS: [&str; 3] = ["package.json", "pyproject.toml", "requirements.txt"];
+/// Further paths are left out. A small zip can name millions of nested folders.
+const PATH_BYTES_MAX: usize = 8 << 20;
 
 #[derive(Default)]
 pub struct Inventory {
@@ -27,6 +27,8 @@ pub struct Inventory {
     pub folders: BTreeSet<PathBuf>,
     /// The files, the folders and the libraries.
     entries: BTreeSet<PathBuf>,
+    /// The length of all their paths.
+    path_bytes: usize,
 }
 
 impl Inventory {
@@ -62,13 +64,16 @@ impl Inventory {
     /// Adds an entry with its folders below `top`.
     pub(super) fn add(&mut self, top: &Path, entry: &Path, is_folder: bool) {
         let Ok(relative) = entry.strip_prefix(top) else { return };
+        if self.path_bytes > PATH_BYTES_MAX {
+            return;
+        }
         let mut path = top.to_owned();
         let mut is_foreign = false;
         for part in relative.components().filter(|part| matches!(part, Component::Normal(_))) {
             let is_library = LIBRARY_FOLDERS.iter().any(|name| path.ends_with(name));
             path.push(part);
-            if !is_foreign || is_library {
-                self.entries.insert(path.clone());
+            if (!is_foreign || is_library) && self.entries.insert(path.clone()) {
+                self.path_bytes += path.as_os_str().len();
             }
             let name = name_of(&path);
             is_foreign = is_foreign || name.starts_with('.') || names::is_of_tool(&format!("{name}/"));

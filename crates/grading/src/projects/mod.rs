@@ -1,5 +1,6 @@
 //! Finds the program of a hand-in: where it starts, and which files it uses.
 
+pub mod budget;
 pub mod doubts;
 pub mod failure;
 pub mod graded;

@@ -18,14 +18,12 @@ use crate::hand_ins::original_names;
 
 /// A hand-in may contain whole libraries, whose search would hold up the others.
 const SOURCES_MAX: usize = 1_000;
-const SOURCE_BYTES_MAX: usize = 16 << 20;
 
 #[derive(Debug, thiserror::Error)]
-#[error(
-    "its hand-in has more than {SOURCES_MAX} sources, or {} MiB of them; remove the libraries",
-    SOURCE_BYTES_MAX >> 20
-)]
-pub struct TooManySources;
+#[error("its hand-in has more than {SOURCES_MAX} sources, or {} MiB of them; remove the libraries", .bytes_max >> 20)]
+pub struct TooManySources {
+    bytes_max: usize,
+}
 
 pub struct File {
     pub path: PathBuf,
@@ -43,6 +41,8 @@ pub struct Search<'a> {
     pub extensions: &'a Extensions,
     /// The value of `--language`.
     pub language: Option<&'a str>,
+    /// For all sources of the hand-in.
+    pub bytes_max: usize,
 }
 
 impl Search<'_> {
@@ -79,8 +79,8 @@ impl Search<'_> {
                 let text = file_types::text(reader.read(path).unwrap_or_default());
                 sources += 1;
                 bytes += text.len();
-                if sources > SOURCES_MAX || bytes > SOURCE_BYTES_MAX {
-                    return Err(TooManySources);
+                if sources > SOURCES_MAX || bytes > self.bytes_max {
+                    return Err(TooManySources { bytes_max: self.bytes_max });
                 }
                 references = References::of(&canonical_language(language), &text);
                 let strings = tokenizer::strings(&canonical_language(language), &text);

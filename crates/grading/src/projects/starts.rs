@@ -164,10 +164,14 @@ impl<'a> Starts<'a> {
         let depth = |name: &str| name.matches('/').count();
         let is_outer_namesake = |other: &&String| depth(other) < depth(name) && plain_name(other) == plain_name(name);
         let mut program = self.uses.program(start, self.given(start));
+        let is_named_test = self.is_test(start) && self.may_have_further_files(start);
+        let is_draft = |file: &usize| names::is_draft(&self.files[*file].name, self.uses.top);
+        // `FileCopy.java` looks like a draft, and must not lose against its own test.
+        let tests_draft = is_named_test && starts.iter().filter(|file| program.sources.contains(file)).any(is_draft);
         let rank = Rank {
             ignores_input: !self.has_driver(start) && !self.reads_input(&program),
-            is_named_draft: names::is_draft(name, self.uses.top),
-            is_named_test: self.is_test(start) && self.may_have_further_files(start),
+            is_named_draft: is_draft(&start) || tests_draft,
+            is_named_test,
             mark: match plain_name(name).as_str() {
                 _ if self.has_driver(start) || is_named_main(name) => Mark::Main,
                 "index" | "app" if !used.contains(&start) => Mark::Customary,
@@ -193,6 +197,7 @@ impl<'a> Starts<'a> {
             && (references(other).reads_input || !self.reads_input(&one.program))
             && !one.program.sources.contains(&other.start);
         other.program.sources.contains(&one.start)
+            && (one.rank.is_named_test || !other.rank.is_named_test)
             && (other.rank.mark == Mark::Main || !references(other).is_program || is_module)
     }
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use judge_relay_protocol::problem::further_files::{folders_of, is_compiled};
 
+use super::budget::Budget;
 use super::names;
 use super::problem_files::Given;
 use super::references::References;
@@ -39,6 +40,7 @@ struct Spelling {
 
 pub(super) struct Uses<'a> {
     files: &'a [File],
+    pub budget: &'a Budget,
     by_name: BTreeMap<&'a str, usize>,
     /// By the last part of their path.
     spellings: BTreeMap<String, Vec<Spelling>>,
@@ -51,7 +53,7 @@ pub(super) struct Uses<'a> {
 }
 
 impl<'a> Uses<'a> {
-    pub fn of(files: &'a [File]) -> Uses<'a> {
+    pub fn of(files: &'a [File], budget: &'a Budget) -> Uses<'a> {
         let mut spellings: BTreeMap<String, Vec<Spelling>> = BTreeMap::new();
         let mut declarations: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         for (index, file) in files.iter().enumerate() {
@@ -69,7 +71,7 @@ impl<'a> Uses<'a> {
         let by_name = files.iter().enumerate().map(|(index, file)| (file.name.as_str(), index)).collect();
         let sources = files.iter().filter(|file| file.references.is_source());
         let top = sources.map(|file| folder(&file.name)).reduce(common_folder).unwrap_or_default();
-        let mut uses = Uses { files, by_name, spellings, declarations, top, direct: Vec::new() };
+        let mut uses = Uses { files, budget, by_name, spellings, declarations, top, direct: Vec::new() };
         uses.direct = files.iter().map(|file| uses.used_by(&file.name, &file.references, &BTreeSet::new())).collect();
         uses
     }
@@ -93,10 +95,11 @@ impl<'a> Uses<'a> {
     pub fn add(&self, program: &mut Used<'a>, file: usize) {
         let mut open = vec![file];
         while let Some(file) = open.pop() {
-            if program.sources.insert(file) {
-                open.extend(&self.direct[file].sources);
-                program.data.extend(&self.direct[file].data);
-                program.roots.extend(&self.direct[file].roots);
+            let Used { sources, data, roots } = &self.direct[file];
+            if program.sources.insert(file) && self.budget.spend(sources.len() + data.len() + roots.len()) {
+                open.extend(sources);
+                program.data.extend(data);
+                program.roots.extend(roots);
             }
         }
     }
@@ -148,7 +151,8 @@ impl<'a> Uses<'a> {
         let equal_parts = |spelling: &Spelling| {
             path.rsplit('/').zip(spelling.path.rsplit('/')).take_while(|(one, other)| one == other).count()
         };
-        let spellings = self.spellings.get(file_name(path)).into_iter().flatten();
+        let spellings =
+            self.spellings.get(file_name(path)).filter(|all| self.budget.spend(all.len())).into_iter().flatten();
         let fitting = spellings.filter(|spelling| fits(&files[spelling.file], spelling));
         let rank = |spelling: &&Spelling| (equal_parts(spelling), nearness(from, &files[spelling.file].name));
         let with_root = |spelling: &Spelling| {
@@ -177,8 +181,8 @@ impl<'a> Uses<'a> {
             // A file with a function `main` is a program of its own, unless it also belongs to a header.
             references.can_see(word, &file.references) && (!file.references.defines_main || has_its_name(file))
         };
-        let declaring = self.declarations.get(word).into_iter().flatten().copied().filter(is_visible);
-        best(declaring, |index| {
+        let declaring = self.declarations.get(word).filter(|all| self.budget.spend(all.len()));
+        best(declaring.into_iter().flatten().copied().filter(is_visible), |index| {
             let file = &self.files[*index];
             // An old copy of a header's source would define everything twice.
             let is_namesake = has_its_name(file) || stem(file_name(&file.name)) == stem(file_name(from));
@@ -202,6 +206,9 @@ impl<'a> Uses<'a> {
         let headers: BTreeSet<&str> = imports.map(|path| file_name(path)).filter(is_open).collect();
         let start = &self.files[*program.sources.first().filter(|_| !headers.is_empty())?].name;
         let offered = self.offered(program);
+        if !self.budget.spend(self.files.len() + offered.len()) {
+            return None;
+        }
         let rank = |(index, file): (usize, &File)| {
             let own_stem = stem(file_name(&file.name)).to_lowercase();
             let included = file.references.imports.iter().map(|path| file_name(path));

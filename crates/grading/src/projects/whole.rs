@@ -54,7 +54,7 @@ pub(super) fn rest<'a>(starts: &Starts<'a>, candidate: &Candidate<'a>, all_start
     let is_run = |name: &str| {
         let own = file_name(name).to_lowercase();
         let mut strings = found.sources.iter().flat_map(|file| &files[*file].references.strings);
-        !is_compiled(language, name) && strings.any(|string| string.ends_with(&own))
+        !is_compiled(language, name) && strings.any(|string| !starts.uses.budget.spend(1) || string.ends_with(&own))
     };
 
     let mut whole = found.clone();

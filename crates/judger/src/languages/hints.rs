@@ -220,6 +220,8 @@ mod tests {
             (promised, "const a = async () => { x = (await ask()).trim(); b() }; function b() { a() } a()", true),
             (promised, "class A { async run() { await ask(); this.run(); } } new A().run();", true),
             (promised, "ask().then((a) => ask().then(print));", true),
+            (promised, "(async function loop() { await ask(); loop(); })();", true),
+            ("const ask = util.promisify(lines.question).bind(lines);", "ask().then(ask)", true),
             (promised, "ask().then(keep).then(ask).then(print);", true),
             (promised, "function menu() { ask().then(menu); } menu();", true),
             (promised, "ask().then(parse).then(print);", false),

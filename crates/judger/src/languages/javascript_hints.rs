@@ -23,13 +23,12 @@ fn awaits_repeatedly(tokens: &[&str]) -> bool {
     tokens.windows(2).filter(|pair| awaits(pair)).count() > 1 || repeated_pairs(tokens).any(awaits)
 }
 
-/// A function that is called in two places asks twice. That includes a recursion, with its first call.
 fn asks_after_gap(tokens: &[&str]) -> bool {
     let calls = Calls::of(tokens);
     let asking = calls.leading_to(&[QUESTION]);
     let with_gap = calls.leading_to(&GAPS);
     let has_outer_gap = calls.count("createInterface") > 1 || !asking.is_disjoint(&calls.within_then);
-    asking.iter().any(|name| calls.count(name) > 1 && (has_outer_gap || with_gap.contains(name)))
+    asking.iter().any(|name| calls.is_repeated(name) && (has_outer_gap || with_gap.contains(name)))
 }
 
 /// The calls of a program. `await` counts as one.
@@ -86,6 +85,11 @@ impl<'a> Calls<'a> {
         self.callers.get(name).map_or(0, Vec::len)
     }
 
+    /// Whether a function is called in two places, or by itself.
+    fn is_repeated(&self, name: &'a str) -> bool {
+        self.callers.get(name).is_some_and(|callers| callers.len() > 1 || callers.contains(&Some(name)))
+    }
+
     /// These names, and the functions that call one of them, directly or not.
     fn leading_to(&self, names: &[&'a str]) -> BTreeSet<&'a str> {
         let mut found = BTreeSet::new();
@@ -108,6 +112,7 @@ fn names_function(before: &[&str], rest: &[&str]) -> bool {
     match (before, rest) {
         (_, ["function", ..] | [_, "=", "(", "await", ..]) => false,
         ([.., "function" | "async" | "static"], [name, "(", ..])
+        | (_, [name, "=", "promisify", ..] | [name, "=", _, ".", "promisify" | "question", ..])
         | (_, [name, "=", "async" | "function" | "(", ..] | [name, "=", _, "=", ">", ..]) => is_word(name),
         _ => false,
     }

@@ -9,6 +9,7 @@ pub(crate) mod invalid;
 pub mod json_list;
 pub mod phrase;
 pub mod redaction;
+pub mod retry;
 pub(crate) mod session;
 pub mod shell;
 pub mod spreadsheet;

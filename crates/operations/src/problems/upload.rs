@@ -233,7 +233,7 @@ pub async fn on_thread<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> +
 }
 
 /// The answer may reach a tenant, so only the log gets the path in the error.
-fn no_temporary_file(error: &io::Error) -> OperationError {
+pub fn no_temporary_file(error: &io::Error) -> OperationError {
     log::warn!("an upload cannot use its temporary files: {error}");
     OperationError::NotNow(format!(
         "temporary files cannot be used ({}); TMPDIR must name a writable folder with room for the upload",

@@ -115,8 +115,8 @@ pub fn find(tree: &Tree) -> Result<Vec<Case>, Error> {
     let is_of_student = |case: &Case| ["_assignsubmission_", "_attempt_2"].iter().any(|mark| case.input.contains(mark));
     if (is_refused || cases.iter().all(is_of_student)) && tree.below("").chain([&*tree.top]).any(is_of_hand_in) {
         refuse!(
-            "this looks like a download of hand-ins, and not like a problem; grade it with `judge-relay submissions \
-             submit FILE --platform moodle --problem ID`, or with the platform canvas or blackboard"
+            "this looks like a download of hand-ins, and not like a problem; grade it on the dashboard's page \
+             Grading, or with `judge-relay submissions submit`"
         );
     }
     if !others.is_empty() {

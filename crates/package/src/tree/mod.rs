@@ -320,7 +320,8 @@ fn clean(name: &str) -> Result<Option<String>, Error> {
     if name.contains(char::is_control) {
         refuse!("the path {name:?} has a control character; rename the file");
     }
-    Ok(Some(parts.join("/").nfc().collect()))
+    let path = parts.join("/");
+    Ok(Some(if path.is_ascii() { path } else { path.nfc().collect() }))
 }
 
 /// `.C` stays, because it means C++.

@@ -1,16 +1,17 @@
 //! Writes the files of a zip into a folder. Unlike a `Tree`, it keeps hidden files and the spelling of each path.
 
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use super::listing::{self, Entry};
-use super::reader_of;
+use super::{ENTRIES_MAX, reader_of};
 use crate::{Error, Input, refuse};
 
-/// Creates only plain files and their folders, and only below `folder`, which must be empty.
-pub fn unpack(zip: &Path, folder: &Path, bytes_max: u64) -> Result<(), Error> {
-    let (zip, entries) = listing::list(Input::Local(zip.to_owned()))?;
+/// Creates only plain files and their folders, and only below `folder`, which must be empty. `needed_bytes`
+/// says after how many bytes the file of a name is cut off.
+pub fn unpack(zip: Input, folder: &Path, bytes_max: u64, needed_bytes: fn(&str) -> u64) -> Result<(), Error> {
+    let (zip, entries) = listing::list(zip)?;
     let mut files = Vec::new();
     let mut bytes: u64 = 0;
     for (name, entry) in entries.iter().filter(|(name, _)| !name.ends_with(['/', '\\'])) {
@@ -19,16 +20,25 @@ pub fn unpack(zip: &Path, folder: &Path, bytes_max: u64) -> Result<(), Error> {
         if parts.is_empty() || parts.contains(&"..") {
             refuse!("the path {name:?} leaves its folder");
         }
-        bytes = bytes.saturating_add(content.size);
+        bytes = bytes.saturating_add(content.size.min(needed_bytes(name)));
         files.push((name, folder.join(PathBuf::from_iter(parts)), content));
     }
     if bytes > bytes_max {
         return Err(Error::TooLarge(format!("its files have more than {} MiB", bytes_max >> 20)));
     }
+    let mut folders = 0;
     for (name, file, content) in files {
-        let mut reader = reader_of(zip.as_ref(), name, content)?;
+        // A zip need not list its folders, and each takes room on the disk.
+        folders += file.ancestors().skip(1).take_while(|folder| !folder.exists()).count();
+        if folders > ENTRIES_MAX {
+            return Err(Error::TooLarge(format!("it has more than {ENTRIES_MAX} folders")));
+        }
+        let mut reader = reader_of(zip.as_ref(), name, content)?.take(needed_bytes(name));
         let created = fs::create_dir_all(file.parent().unwrap_or(folder)).and_then(|()| File::create_new(&file));
         if let Err(error) = created.and_then(|mut created| io::copy(&mut reader, &mut created)) {
+            if error.kind() == io::ErrorKind::StorageFull {
+                return Err(Error::Io(error));
+            }
             refuse!("{name}: {error}");
         }
     }

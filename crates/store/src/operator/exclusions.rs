@@ -64,7 +64,8 @@ pub async fn change(pool: &Pool, ids: &[SubmissionId], asked: &ExclusionOrder<'_
 }
 
 /// Whether the submission was ever excluded or included. Each such change takes a generation number that, unlike that
-/// of a rejudge, has no request. The audit log could not tell, because it may expire before the submission.
+/// of a rejudge, has no request. A rejudge whose earlier request retention has deleted therefore counts too. The audit
+/// log would err in the harmful direction, because it may expire before the submission.
 pub async fn was_changed(pool: &Pool, id: SubmissionId) -> StoreResult<bool> {
     let statement = sql!(
         "select exists (select from submissions s where s.id = {id}

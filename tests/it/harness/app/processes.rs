@@ -117,6 +117,11 @@ impl ServeProcess {
     /// Drains it, starts it again at the same address, and waits until it is ready.
     pub async fn restart(&self) {
         self.drain().await;
+        self.start_again().await;
+    }
+
+    /// For a process that has ended.
+    pub async fn start_again(&self) {
         *self.child.borrow_mut() = start(&self.variables, &self.log);
         self.until_ready().await;
     }

@@ -1,6 +1,6 @@
 //! Archives as people make them, links, damage and zip bombs.
 
-use judge_relay_package::{Bounds, Error};
+use judge_relay_package::{Bounds, Error, Input};
 use judge_relay_protocol::problem::{FileHash, UploadOptions};
 use serde_json::json;
 
@@ -197,7 +197,7 @@ fn a_download_is_unpacked_only_into_its_folder() {
         let folder = tempfile::tempdir().unwrap();
         let zip = folder.path().join("all.zip");
         std::fs::write(&zip, crate::harness::problems::zip_of(files)).unwrap();
-        let unpacked = judge_relay_package::unpack(&zip, &folder.path().join("files"), 4);
+        let unpacked = judge_relay_package::unpack(Input::Local(zip), &folder.path().join("files"), 4, |_| 3);
         unpacked.map(|()| folder).map_err(|error| error.to_string())
     };
     let folder = unpack(&[(". Ann/a.py", "1"), (". Ann/a.PY", "2"), ("bob\\a.py", "34")]).unwrap();
@@ -205,6 +205,9 @@ fn a_download_is_unpacked_only_into_its_folder() {
         assert_eq!(std::fs::read_to_string(folder.path().join("files").join(path)).unwrap(), text);
     }
     assert!(unpack(&[("a.py", "123"), ("b.py", "45")]).unwrap_err().contains("more than"));
+    assert_eq!(std::fs::read(unpack(&[("a.py", "12345")]).unwrap().path().join("files/a.py")).unwrap(), b"123");
+    let nested = Vec::from_iter((0..1_001).map(|number| format!("{number}/{}a.py", "a/".repeat(19))));
+    assert!(unpack(&Vec::from_iter(nested.iter().map(|path| (&**path, "")))).unwrap_err().contains("20000 folders"));
     assert!(unpack(&[("a.py", "1"), ("a.py", "2")]).unwrap_err().contains("a.py: File exists"));
     assert!(unpack(&[("xx/a.py", "1"), ("xx", "2")]).unwrap_err().contains("xx: File exists"));
 
@@ -215,6 +218,6 @@ fn a_download_is_unpacked_only_into_its_folder() {
     }
     let zip = folder.path().join("all.zip");
     std::fs::write(&zip, bytes).unwrap();
-    let refused = judge_relay_package::unpack(&zip, &folder.path().join("files"), 4).unwrap_err();
+    let refused = judge_relay_package::unpack(Input::Local(zip), &folder.path().join("files"), 4, |_| 3).unwrap_err();
     assert!(refused.to_string().contains("leaves its folder") && !folder.path().join("a.py").exists());
 }

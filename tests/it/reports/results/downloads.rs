@@ -76,6 +76,9 @@ async fn downloads_are_graded() {
             &gradebook::a_zero_shows_one_try,
             &gradebook::a_second_grading_keeps_her_changes,
             &gradebook::a_platform_gives_the_keys_of_its_pattern,
+            &gradebook::route_and_command_agree,
+            &gradebook::an_expected_prompt_is_not_blamed,
+            &hand_ins::an_included_rival_stays,
             &gradebook::a_mistake_submits_nothing,
         ],
     )

@@ -4,13 +4,16 @@
 
 use std::fs;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use judge_relay_package::Archive;
 use serde_json::{Value, json};
 
 use super::downloads::pattern_in_manual;
+use super::grading_route::last_event;
 use super::hand_ins::{Assignment, MAIN, RIGHT, UTIL, WRONG};
 use crate::harness::app::{Processes, TestApp};
-use crate::harness::problems::{upload_zip, zip_of};
+use crate::harness::problems::{upload_pairs, upload_zip, zip_of};
 
 const MOODLE: &str = "all.zip --platform moodle --gradebook sheet.csv --grades grades.csv --feedback feedback.zip";
 
@@ -194,7 +197,7 @@ pub(super) async fn a_second_grading_keeps_her_changes(site: &TestApp<Processes>
     teacher.write("sheet.csv", sheet("70", ""));
     teacher.write("all.zip", zip_of(&[(path("Ann_1", "a.py"), RIGHT), (path("Bob_2", "a.py"), "print('a a')")]));
     let text = teacher.grade(0, MOODLE);
-    for advice in ["pass --scale", "pass --keep-grades", "Allow updating records", "multiple feedback files"] {
+    for advice in ["use --scale", "use --keep-grades", "Allow updating records", "multiple feedback files"] {
         assert!(text.contains(advice), "{advice}: {text}");
     }
     teacher.grade(0, &format!("{MOODLE} --scale --keep-grades"));
@@ -237,6 +240,65 @@ pub(super) async fn a_platform_gives_the_keys_of_its_pattern(site: &TestApp<Proc
     assert_eq!(teacher.assignment.read("grades.csv"), export("5"));
 }
 
+pub(super) async fn an_expected_prompt_is_not_blamed(site: &TestApp<Processes>) {
+    let teacher = Teacher::new(site).await;
+    upload_pairs(&site.database.pool, "default", &teacher.assignment.course, &[("21", "Number: 42")]).await;
+    teacher.write("all.zip", zip_of(&[(path("Ann_1", "a.py"), "print(3 * int(input('Number: ')))")]));
+    let report = teacher.report(0, "all.zip --platform moodle --feedback feedback.zip");
+    assert_eq!(report["hand_ins"][0]["remark"], "wrong answer");
+    assert!(teacher.feedback("Ann_1").contains("prints a prompt"));
+}
+
+/// The command grades Ann first, and the route Bob.
+pub(super) async fn route_and_command_agree(site: &TestApp<Processes>) {
+    let teacher = Teacher::new(site).await;
+    let course = &teacher.assignment.course;
+    let export = format!("Student,ID,Section,{course} (7)\nPoints Possible,,,5\nAnn,101,A,\nBob,102,A,\n");
+    let attempt = |user| format!("Week 1_{user}_attempt_2030-01-31-10-00-00_");
+    for (platform, [ann, bob], gradebook) in [
+        ("moodle", [path("Ann_1", ""), path("Bob_2", "")], Some(worksheet(&[(1, "Ann", ""), (2, "Bob", "")]))),
+        ("canvas", ["ann_101_9001_", "bob_102_9002_"].map(str::to_owned), Some(export)),
+        ("blackboard", ["ann", "bob"].map(attempt), None),
+    ] {
+        let files = [(ann + "hw.zip", zip_of(&[("main.py", MAIN), ("util.py", UTIL)])), (bob + "a.py", WRONG.into())];
+        let mut options = format!("all.zip --platform {platform} --feedback feedback.zip");
+        teacher.write("all.zip", zip_of(&files[..1]));
+        teacher.grade(0, &options);
+
+        let download = zip_of(&files);
+        let mut form = vec![("hand_ins", &download[..])];
+        if let Some(text) = &gradebook {
+            form.push(("gradebook", text.as_bytes()));
+            teacher.write("sheet.csv", text);
+            options += " --gradebook sheet.csv --grades grades.csv";
+        }
+        let event = last_event(site, &format!("{course}/gradings?course_id={course}"), &form).await;
+        let report = &event["report"];
+        let counts = json!([report["platform"], report["submitted"], report["unchanged"], report["complete"]]);
+        assert_eq!(counts, json!([platform, 1, 1, true]), "{event}");
+
+        teacher.write("all.zip", &download);
+        let printed = teacher.report(0, &options);
+        for at in 0..2 {
+            assert_eq!(report["hand_ins"][at]["submission_id"], printed["submissions"][at]["id"]);
+            for (field, value) in printed["hand_ins"][at].as_object().unwrap() {
+                assert_eq!(&report["hand_ins"][at][field], value, "{platform}: {field}");
+            }
+        }
+        let feedback = STANDARD.decode(report["feedback_zip"].as_str().unwrap()).unwrap();
+        assert_eq!(feedback, fs::read(teacher.assignment.folder.path().join("feedback.zip")).unwrap());
+        let grades = report["grades_csv"].as_str().unwrap();
+        match gradebook {
+            Some(_) => assert_eq!(grades, teacher.assignment.read("grades.csv")),
+            None => assert!(grades.contains("\"ann\",\"5\""), "{grades}"),
+        }
+    }
+    let audited = format!(
+        "select distinct action, tenant from operator_actions where actor = 'operator' and target = '{course}'"
+    );
+    assert_eq!(site.database.row(&audited).await, "problem.grade default");
+}
+
 pub(super) async fn a_mistake_submits_nothing(site: &TestApp<Processes>) {
     let teacher = Teacher::new(site).await;
     let download = zip_of(&[(path("Ann_1", "a.py"), RIGHT)]);
@@ -259,7 +321,7 @@ pub(super) async fn a_mistake_submits_nothing(site: &TestApp<Processes>) {
         ("moodle", "canvas", 1, "needs paths such as"),
         ("sheet.csv", "last-week.csv", 1, "from one assignment"),
         ("sheet.csv", "groups.csv", 1, "is a group in groups.csv"),
-        ("sheet.csv", "low.csv", 1, "Pass --scale"),
+        ("sheet.csv", "low.csv", 1, "Use --scale"),
         ("all.zip --platform moodle", "quiz.zip --platform canvas", 1, "a Canvas quiz"),
         ("all.zip --platform moodle", "teams.zip --platform canvas", 1, "number is unclear"),
         ("sheet.csv", "cut.zip", 1, "save the sheet as"),

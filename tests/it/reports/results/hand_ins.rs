@@ -106,6 +106,15 @@ pub(super) async fn a_draft_earns_nothing(site: &TestApp<Processes>) {
     assert_eq!(solved(&chosen), json!([["ann", 1], ["bob", 1]]));
 }
 
+pub(super) async fn an_included_rival_stays(site: &TestApp<Processes>) {
+    let assignment = Assignment::new(site);
+    assignment.write("ann/final.py", RIGHT);
+    assignment.write("ann/main.py", WRONG);
+    assert_eq!(solved(&assignment.report(&[])), json!([["ann", 0]]));
+    site.print(&["include", "--course", &assignment.course]);
+    assert_eq!(solved(&assignment.report(&[])), json!([["ann", 1]]));
+}
+
 pub(super) async fn a_zip_is_read_like_a_folder(site: &TestApp<Processes>) {
     let assignment = Assignment::new(site);
     let project = zip_of(&[

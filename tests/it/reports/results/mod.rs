@@ -4,6 +4,8 @@ mod downloads;
 mod folder;
 mod gradebook;
 mod grades;
+mod grading_limits;
+mod grading_route;
 mod hand_ins;
 mod recount;
 

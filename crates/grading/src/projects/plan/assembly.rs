@@ -46,6 +46,9 @@ pub(super) fn assemble(
     for index in all.filter(|file| *file != start) {
         let file = &files[*index];
         let path = &file.name[root.len()..];
+        if !starts.uses.budget.keep(file.path.as_os_str().len()) {
+            return Ok(Assembly { result: Try::default(), unfit });
+        }
         let text = if program.sources.contains(index) {
             Ok(file_types::text(read(&file.path)?))
         } else if further_files.contains_key(path) {

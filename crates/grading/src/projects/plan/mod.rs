@@ -7,12 +7,13 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use self::planner::Planner;
+use super::budget::Budget;
 use super::problem_files::ProblemFiles;
 use super::search::File;
 use super::starts::Starts;
 use super::tries::{Project, Start, Try};
 use super::uses::Uses;
-use crate::download::zips::ReadError;
+use crate::download::zips::{FILE_BYTES_MAX, ReadError};
 use crate::hand_ins::skip::Skip;
 
 /// Reads a file of the hand-in.
@@ -25,6 +26,10 @@ pub enum Counting {
     EachProgram,
 }
 
+#[derive(Debug, thiserror::Error)]
+#[error("the search for the program of its hand-in takes too long; remove the files that the program does not need")]
+pub struct TooComplex;
+
 #[derive(Default)]
 pub struct Plan {
     pub project: Project,
@@ -33,10 +38,22 @@ pub struct Plan {
 }
 
 impl Plan {
-    pub fn of(files: &[File], problem: &ProblemFiles, counting: Counting, read: Read<'_>) -> Plan {
-        let uses = Uses::of(files);
+    pub fn of(
+        files: &[File],
+        problem: &ProblemFiles,
+        counting: Counting,
+        budget: &Budget,
+        read: Read<'_>,
+    ) -> Result<Plan, TooComplex> {
+        let read = &mut |path: &Path| {
+            let content = read(path);
+            budget.spend(content.as_ref().map_or(FILE_BYTES_MAX, Vec::len) >> 10);
+            content
+        };
+        let uses = Uses::of(files, budget);
         let starts = Starts { files, uses: &uses, problem };
-        Planner { starts: &starts, read, skipped: BTreeMap::new() }.plan(counting)
+        let plan = Planner { starts: &starts, read, skipped: BTreeMap::new() }.plan(counting);
+        if budget.is_exceeded() { Err(TooComplex) } else { Ok(plan) }
     }
 
     /// For a zip that may be the teacher's own: it is no failure that no one program is found in it.

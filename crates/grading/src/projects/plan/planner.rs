@@ -43,7 +43,7 @@ impl<'a> Planner<'a, '_> {
             let name = name.strip_prefix(self.starts.uses.top).unwrap_or(name).to_owned();
             let is_rival = candidate.rank != first;
             let mut start = Start { file: path.clone(), name, rank: candidate.rank, is_rival, ..Start::default() };
-            if at < STARTS_MAX {
+            if at < STARTS_MAX && !self.starts.uses.budget.is_exceeded() {
                 start.clues = self.clues(candidate);
                 self.add_tries(&mut start, candidate, &all_starts);
             }
@@ -70,8 +70,9 @@ impl<'a> Planner<'a, '_> {
     fn clues(&self, Candidate { start, program, .. }: &Candidate<'_>) -> Clues {
         let files = self.starts.files;
         let others = self.starts.uses.direct[*start].sources.iter().map(|file| files[*file].path.clone());
+        let strings = program.sources.iter().flat_map(|file| &files[*file].references.literals);
         Clues {
-            strings: program.sources.iter().flat_map(|file| &files[*file].references.literals).cloned().collect(),
+            strings: strings.take_while(|string| self.starts.uses.budget.keep(string.len())).cloned().collect(),
             unfit: BTreeMap::new(),
             other_sources: others.filter(|_| !self.starts.may_have_further_files(*start)).collect(),
             has_imports: !files[*start].references.imports.is_empty(),

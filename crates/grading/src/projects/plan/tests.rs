@@ -33,7 +33,7 @@ fn plan_with_starts(problem: &ProblemFiles, texts: Files<'_>, counting: Counting
     };
     let files: Vec<File> = texts.iter().map(file).collect();
     let mut read = |path: &Path| Ok(texts.iter().find(|(name, _)| path == Path::new(name)).unwrap().1.into());
-    Plan::of(&files, problem, counting, &mut read)
+    Plan::of(&files, problem, counting, &Budget::new(usize::MAX), &mut read).unwrap()
 }
 
 fn plan(texts: Files<'_>) -> Plan {
@@ -214,6 +214,7 @@ fn a_tests_name_only_lowers_the_rank() {
     check(&[
         (&beside("print('Hi')", tester), "purse_tester.py purse.py"),
         (&beside("print(input())", tester), "main.py"),
+        (&[("FileCopy.py", "print(input())"), ("FileCopyTest.py", "import FileCopy\nf()")], "FileCopy.py"),
     ]);
     let doubt =
         doubts_after(&beside("f()", "import purse\nf()"), |count| if count < 2 { "wrong_answer" } else { "accepted" });
@@ -252,6 +253,7 @@ fn only_a_main_file_is_kept() {
     for (texts, expected) in [
         ([("solution.py", "print(input())"), ("main.py", "import solution")], "main.py solution.py"),
         ([("main.py", "print(1)"), ("ex2.py", "input()")], "main.py | ex2.py"),
+        ([("main.py", "print(1)"), ("test_a.py", "import main\ninput()")], "main.py | test_a.py main.py"),
         ([("demo.py", "print(1)"), ("main.py", "input()")], "main.py"),
     ] {
         let mut plan = plan(&texts);

@@ -2,5 +2,6 @@
 
 pub mod body;
 pub(crate) mod display_name;
+pub mod from_file;
 pub mod short_form;
 pub mod submit;

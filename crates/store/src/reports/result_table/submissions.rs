@@ -30,6 +30,7 @@ pub async fn counted_submissions(
     pool: &Pool,
     tenant: &str,
     filter: &ResultFilter,
+    limit: usize,
 ) -> StoreResult<Vec<CountedSubmission>> {
     let all_users = PageQuery { tenant, filter, after: "", limit: 0 };
     let statement = sql!(
@@ -37,7 +38,9 @@ pub async fn counted_submissions(
                 created_at as submitted_at, state, verdict, score::float8
          from submissions
          where state <> 'cancelled' and excluded_at is null and problem_id = {problem_id} and {in_scope}
-         order by user_id, created_at, id",
+         order by user_id, created_at, id
+         limit {limit}",
+        limit = i64::try_from(limit).unwrap_or(i64::MAX),
         problem_id = &filter.problem_id,
         in_scope = all_users.in_scope()
     );
@@ -54,8 +57,8 @@ row! {
     }
 }
 
-/// The submissions of the filter's user, problem and scope whose idempotency key has this prefix, the oldest first.
-/// Excluded and cancelled ones are among them.
+/// Up to 20 submissions of the filter's user, problem and scope whose idempotency key has this prefix: the accepted
+/// ones first, and of those the newest. Excluded and cancelled ones are among them.
 pub async fn with_key_prefix(
     pool: &Pool,
     tenant: &str,
@@ -69,7 +72,8 @@ pub async fn with_key_prefix(
          join judge_requests r on r.submission_id = s.id and r.generation = s.generation
          where user_id = {user_id} and problem_id = {problem_id} and starts_with(s.idempotency_key, {prefix})
              and {in_scope}
-         order by s.created_at",
+         order by is_accepted desc, s.created_at desc
+         limit 20",
         user_id = &filter.user_id,
         problem_id = &filter.problem_id,
         prefix,

@@ -2,19 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use judge_relay_base::visible;
 use judge_relay_grading::download::{Download, platforms};
 use judge_relay_grading::hand_ins::files::Program;
 use judge_relay_grading::projects::graded::Graded;
-use judge_relay_operations::reports::results::{self, PAGE_MAX, ResultFilter};
-use judge_relay_operations::{Outcome, Session};
 use judge_relay_store::reports::result_table;
 
+use super::run::Run;
 use super::submitter::KEY_PREFIX;
-use crate::operation::again;
+use crate::common::retry::again;
+use crate::reports::results::{self, PAGE_MAX, ResultFilter};
+use crate::{Outcome, Session};
 
 /// A user of this download, and an absent user of the course who looks like a numbered or renamed namesake.
-pub(super) struct Namesake {
+pub struct Namesake {
     pub user: String,
     pub renamed: String,
 }
@@ -24,29 +24,23 @@ impl Namesake {
     pub fn describe(&self) -> String {
         let Namesake { user, renamed } = self;
         format!(
-            "this hand-in counts for {user}, but may be from {renamed}. To tell them apart, pass the whole course's \
+            "this hand-in counts for {user}, but may be from {renamed}. To tell them apart, use the whole course's \
              worksheet as --gradebook"
         )
     }
 }
 
-/// `filter` has the contest or course.
-pub(super) async fn find(
-    session: Session<'_>,
-    filter: &ResultFilter,
-    download: &Download,
-    programs: &[Program],
-) -> Outcome<Vec<Namesake>> {
+pub(super) async fn find(run: &Run<'_>, download: &Download, programs: &[Program]) -> Outcome<Vec<Namesake>> {
     let is_named_by_moodle = |program: &&Program| {
         let path = download.relative(&program.file);
         platforms::recognise(&path).and_then(|path| path.student_name) == Some(program.user.as_str())
     };
     let present: BTreeSet<&String> = programs.iter().filter(is_named_by_moodle).map(|program| &program.user).collect();
-    let all_problems = ResultFilter { problem_id: None, ..filter.clone() };
+    let all_problems = ResultFilter { problem_id: None, ..run.filter.clone() };
     let mut namesakes = Vec::new();
     let mut next = (!present.is_empty()).then(String::new);
     while let Some(after) = next {
-        let page = results::page(session, &all_problems, &after, PAGE_MAX).await?;
+        let page = results::page(run.session, &all_problems, &after, PAGE_MAX).await?;
         for other in page.items.iter().map(|row| &row.user_id).filter(|other| !present.contains(other)) {
             let users = present.iter().filter(|user| is_renamed(user, other));
             namesakes.extend(users.map(|user| Namesake { user: (*user).clone(), renamed: other.clone() }));
@@ -57,12 +51,8 @@ pub(super) async fn find(
 }
 
 /// A student gets another user id when a namesake appears. Her earlier submissions and exclusions do not follow.
-pub(super) async fn warn_of_new_ids(
-    session: Session<'_>,
-    filter: &ResultFilter,
-    download: &Download,
-    graded: &[Graded],
-) -> Outcome<()> {
+pub(super) async fn warn_of_new_ids(run: &Run<'_>, download: &Download, graded: &[Graded]) -> Outcome<()> {
+    let Session { pool, tenant, .. } = run.session;
     let with_plain_name = |Graded { program, .. }: &Graded| {
         let path = download.relative(&program.file);
         let name = platforms::recognise(&path)?.student_name?;
@@ -70,14 +60,14 @@ pub(super) async fn warn_of_new_ids(
     };
     let numbered: BTreeMap<String, String> = graded.iter().filter_map(with_plain_name).collect();
     for (user, name) in numbered {
-        let filter = ResultFilter { user_id: Some(name.clone()), ..filter.clone() };
-        let read = async || result_table::with_key_prefix(session.pool, session.tenant, &filter, KEY_PREFIX).await;
+        let filter = ResultFilter { user_id: Some(name.clone()), ..run.filter.clone() };
+        let read = async || result_table::with_key_prefix(pool, tenant, &filter, KEY_PREFIX).await;
         if !again(read).await?.is_empty() {
-            let line = format!(
-                "check {user}: an earlier run may have graded this student as {name}. If you have excluded that \
-                 submission, exclude the new one too"
+            let why = format!(
+                "an earlier run may have graded this student as {name}. If you have excluded that submission, exclude \
+                 the new one too"
             );
-            err!("{}", visible::line(&line));
+            run.ask_to_check(&user, &why);
         }
     }
     Ok(())

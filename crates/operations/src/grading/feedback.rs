@@ -1,37 +1,42 @@
-//! `--feedback`: the text for each hand-in, from the stored reports of its submissions.
+//! The feedback for each hand-in, from the stored reports of its submissions.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use judge_relay_base::visible;
 use judge_relay_grading::download::Download;
-use judge_relay_grading::feedback::{FeedbackFile, Written, name_of, path_of_feedback, text_of_grade, write};
+use judge_relay_grading::feedback::{FeedbackFile, name_of, path_of_feedback, text_of_grade};
 use judge_relay_grading::grades::outcome::Outcome as HandInOutcome;
 use judge_relay_grading::projects::doubts::Doubt;
 use judge_relay_grading::projects::graded::Graded;
-use judge_relay_operations::reports::results::feedback;
-use judge_relay_operations::reports::results::{ResultRow, ResultTable};
-use judge_relay_operations::{Outcome, Session};
 
-use crate::conditions::named;
-use crate::operation::operate_again;
-use crate::results::feedback::{text_of_points, text_of_submission};
+use super::options::Progress;
+use super::run::Run;
+use crate::Outcome;
+use crate::common::retry::operate_again;
+use crate::reports::plain_text::{named, text_of_points, text_of_submission};
+use crate::reports::results::feedback;
+use crate::reports::results::{ResultRow, ResultTable};
 
-/// A line shows the progress after so many files.
-const PROGRESS_STEP: usize = 200;
+#[derive(Default)]
+pub struct Feedback {
+    pub files: Vec<FeedbackFile>,
+    /// The number of files that state no grade, because it cannot be relied on.
+    pub without_grade: usize,
+}
 
 pub(super) struct Writer<'a> {
-    pub session: Session<'a>,
+    pub run: &'a Run<'a>,
     pub download: &'a Download,
     /// The results of the one problem.
     pub results: &'a ResultTable,
-    /// Empty without `--platform`. The feedback then states the user's result.
+    /// Empty without a platform. The feedback then states the user's result.
     pub outcomes: &'a [HandInOutcome<'a>],
     pub doubts: &'a [Doubt],
 }
 
 impl Writer<'_> {
-    pub async fn write(&self, graded: &[Graded], target: &Path) -> Outcome<Written> {
+    pub async fn write(&self, graded: &[Graded]) -> Outcome<Feedback> {
         let rows: BTreeMap<&str, &ResultRow> = self.results.items.iter().map(|row| (&*row.user_id, row)).collect();
         let mut outcomes: BTreeMap<&str, &HandInOutcome<'_>> = BTreeMap::new();
         for outcome in self.outcomes {
@@ -45,15 +50,17 @@ impl Writer<'_> {
         for one in graded {
             let user = one.program.user.as_str();
             let path = path_of_feedback(self.download, &one.program);
-            let text = self.text(one, rows.get(user).copied(), outcome(one)).await?;
-            files.push(FeedbackFile { user, path, text });
-            if files.len().is_multiple_of(PROGRESS_STEP) {
-                err!("writing feedback: {} of {total}", files.len());
+            let mut text = self.text(one, rows.get(user).copied(), outcome(one)).await?;
+            let bytes_max = self.run.options.limits.feedback_bytes / total;
+            if text.len() > bytes_max {
+                text = format!("{}\n(The rest is left out.)\n", &text[..text.floor_char_boundary(bytes_max)]);
+                self.run.ask_to_check(user, &format!("the feedback is cut off after {bytes_max} bytes"));
             }
+            text.shrink_to_fit();
+            files.push(FeedbackFile { user: user.to_owned(), path, text });
+            self.run.report(Progress::Feedback { done: files.len(), total });
         }
-        let written = write(&files, target);
-        warn(&written);
-        Ok(Written { without_grade, ..written })
+        Ok(Feedback { files, without_grade })
     }
 
     async fn text(
@@ -93,22 +100,9 @@ impl Writer<'_> {
         if one.verdict.is_none() {
             return Ok("This file is not judged.".to_owned());
         }
-        let feedback = operate_again(async || feedback::read(self.session, one.id).await).await?;
+        let feedback = operate_again(async || feedback::read(self.run.session, one.id).await).await?;
         let points = one.score.filter(|_| outcome.is_none_or(|outcome| outcome.grade.is_ok()));
         let points = points.map(|points| format!("points of this file: {points}\n")).unwrap_or_default();
         Ok(points + text_of_submission(feedback.as_ref()).as_str())
-    }
-}
-
-fn warn(Written { errors, leftovers, .. }: &Written) {
-    for error in errors {
-        err!("{}", visible::line(&error.to_string()));
-    }
-    if let Some(example) = leftovers.first() {
-        let example = visible::line(&example.to_string_lossy());
-        err!(
-            "warning: the feedback's folder has files that this run has not written: {}, such as {example}",
-            leftovers.len()
-        );
     }
 }

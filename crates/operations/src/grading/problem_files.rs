@@ -1,10 +1,11 @@
 //! Reads what the problem puts beside a submission.
 
 use judge_relay_grading::projects::problem_files::{Given, ProblemFiles};
-use judge_relay_operations::delivery::languages::decode_source;
 use judge_relay_protocol::problem::further_files::{is_source, languages};
 use judge_relay_store::problems::{self, files};
 use judge_relay_store::{Pool, StoreResult};
+
+use crate::delivery::languages::decode_source;
 
 /// Empty if the problem does not exist.
 pub(super) async fn read(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<ProblemFiles> {

@@ -9,12 +9,12 @@ use judge_relay_grading::hand_ins::files::Program;
 use judge_relay_grading::projects::plan::Plan;
 use judge_relay_grading::projects::search::{self, File};
 use judge_relay_grading::projects::tries::Try;
-use judge_relay_operations::{Outcome, Session};
 use judge_relay_protocol::problem::stored::StoredRequest;
-use judge_relay_store::reports::result_table::{self, ResultFilter};
+use judge_relay_store::reports::result_table::{self, KeyedSubmission, ResultFilter};
 
 use super::submitter::{KEY_PREFIX, Submitter};
-use crate::operation::again;
+use crate::common::retry::again;
+use crate::{Outcome, Session};
 
 pub(super) struct Earlier<'a> {
     pub submitter: &'a Submitter<'a>,
@@ -24,19 +24,23 @@ pub(super) struct Earlier<'a> {
 }
 
 impl Earlier<'_> {
-    pub async fn add_to(mut self, plan: &mut Plan, filter: ResultFilter) -> Outcome<()> {
-        let Session { pool, tenant, .. } = self.submitter.session;
-        let filter = ResultFilter { user_id: Some(self.programs[0].user.clone()), ..filter };
+    pub async fn add_to(mut self, plan: &mut Plan) -> Outcome<()> {
+        let Session { pool, tenant, .. } = self.submitter.run.session;
+        let filter = ResultFilter { user_id: Some(self.programs[0].user.clone()), ..self.submitter.run.filter.clone() };
         let stored = again(async || result_table::with_key_prefix(pool, tenant, &filter, KEY_PREFIX).await).await?;
-        for submission in stored.iter().filter(|one| one.is_accepted) {
-            let Some(request) = StoredRequest::read(&submission.request) else { continue };
-            for start in self.programs {
-                if let Some(one) = self.repeat(start, &request, &submission.key) {
-                    plan.keep(&start.file, one);
-                }
-            }
+        for submission in stored.iter().rev().filter(|one| one.is_accepted) {
+            self.submitter.run.time.spend(|| self.keep(submission, plan)).await?;
         }
         Ok(())
+    }
+
+    fn keep(&mut self, submission: &KeyedSubmission, plan: &mut Plan) {
+        let Some(request) = StoredRequest::read(&submission.request) else { return };
+        for start in self.programs {
+            if let Some(one) = self.repeat(start, &request, &submission.key) {
+                plan.keep(&start.file, one);
+            }
+        }
     }
 
     /// The try with the request's paths and today's texts, if it has the same key.

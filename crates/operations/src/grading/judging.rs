@@ -2,33 +2,36 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
 
-use judge_relay_base::visible;
+use judge_relay_grading::download::Download;
 use judge_relay_grading::download::zips::Reader;
 use judge_relay_grading::hand_ins::files::{Found, Program};
 use judge_relay_grading::hand_ins::skip::Skip;
+use judge_relay_grading::projects::budget::Budget;
 use judge_relay_grading::projects::doubts::{self, Doubt};
 use judge_relay_grading::projects::failure::{Failure, are_prompts_expected};
 use judge_relay_grading::projects::graded::Graded;
 use judge_relay_grading::projects::inventory::Inventory;
 use judge_relay_grading::projects::plan::Plan;
-use judge_relay_grading::projects::tries::Progress;
-use judge_relay_operations::delivery::submissions::submit::Receipt;
-use judge_relay_operations::operator::submissions::single::{self, SetExcluded};
-use judge_relay_operations::reports::submissions::details::Details;
-use judge_relay_operations::{OperationError, Outcome, Session};
+use judge_relay_grading::projects::tries;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::submission::State;
+use judge_relay_store::delivery::live_status::{self, LiveStatus};
 use judge_relay_store::operator::exclusions::{self, ExclusionChange};
 use judge_relay_store::reports::journey;
 use uuid::Uuid;
 
+use super::limits::Limits;
+use super::options::Progress;
+use super::planning::Planning;
+use super::problem_files;
+use super::run::Run;
 use super::submitter::Submitter;
-use super::waiting::wait;
-use crate::operation::{again, operate_again};
-
-const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
+use crate::common::retry::{again, operate_again, until};
+use crate::delivery::submissions::submit::Receipt;
+use crate::operator::submissions::single::{self, SetExcluded};
+use crate::reports::submissions::details::Details;
+use crate::{OperationError, Outcome, Session};
 
 pub(super) struct Judged {
     /// At most one for each user.
@@ -37,31 +40,44 @@ pub(super) struct Judged {
     pub doubts: Vec<Doubt>,
 }
 
-/// Prints a line for each hand-in as it gets its result. Fails with invalid fields only if an option is at fault.
-pub(super) async fn judge_all(submitter: &Submitter<'_>, found: Found) -> Outcome<Judged> {
-    let mut queue = submit_first_tries(submitter, &found).await?;
-    let total = queue.iter().filter(|hand_in| hand_in.pending.is_some()).count();
+/// Fails with invalid fields only if an option is at fault.
+pub(super) async fn judge_all(run: &Run<'_>, download: &Download, mut found: Found) -> Outcome<Judged> {
+    let Session { pool, tenant, .. } = run.session;
+    let submitter = &Submitter::new(run, download).await?;
+    let problem = &again(async || problem_files::read(pool, tenant, &run.options.template.problem).await).await?;
+    let mut unplanned = by_user(found.programs);
+    let total = unplanned.len();
+    let mut open = VecDeque::new();
     let mut skipped = BTreeMap::from_iter(found.skipped);
     let mut graded = Vec::new();
     let mut doubts = Vec::new();
-    while let Some(mut hand_in) = queue.pop_front() {
-        hand_in.await_result(submitter.session).await?;
+    loop {
+        while has_room(&open, &run.options.limits)
+            && let Some((user, programs)) = unplanned.pop_first()
+        {
+            run.report(Progress::Submitting { number: total - unplanned.len(), total });
+            let paths = found.hand_ins.remove(&user).unwrap_or_default();
+            let budget = Budget::new(run.options.limits.planning_steps);
+            let plan =
+                Planning { submitter, problem, paths: &paths, programs: &programs, budget: &budget }.plan().await?;
+            let mut hand_in = HandIn { paths, programs, plan, steps: budget.spent(), pending: None };
+            hand_in.submit_next_try(submitter).await?;
+            open.push_back(hand_in);
+        }
+        let Some(mut hand_in) = open.pop_front() else { break };
+        hand_in.await_result(run).await?;
         hand_in.submit_next_try(submitter).await?;
         if hand_in.pending.is_some() {
-            queue.push_back(hand_in);
+            open.push_back(hand_in);
             continue;
         }
-        let HandIn { inventory, plan, .. } = hand_in;
-        skipped.extend(plan.skipped);
-        let Some(best) = plan.project.best() else { continue };
-        let outcome = best.verdict.clone().unwrap_or_else(|| format!("{} as {}", best.state, best.id));
-        let note = if best.is_unchanged { " (unchanged)" } else { "" };
-        let choice = best.choice.as_ref().map(|choice| format!("; {choice}")).unwrap_or_default();
-        let line = format!("{}: {outcome}{note}{choice}", best.program.user);
-        err!("[{}/{total}] {}", graded.len() + 1, visible::line(&line));
-        let mut reader = Reader::default();
-        doubts.extend(doubts::find(&plan.project, &best, &inventory, &mut |path| reader.read(path)));
-        graded.push(best);
+        if let Some(best) = hand_in.plan.project.best() {
+            run.report(Progress::Judged { done: total - unplanned.len() - open.len(), total, result: &best });
+            doubts.extend(run.time.spend(|| hand_in.doubts(&best, download)).await?);
+            // The judge's messages can be long, and the causes have what the report needs of them.
+            graded.push(Graded { failure: Failure::default(), ..best });
+        }
+        skipped.extend(hand_in.plan.skipped);
     }
     graded.sort_by(|one, other| one.program.user.cmp(&other.program.user));
     doubts.sort_by(|one, other| one.user.cmp(&other.user));
@@ -70,30 +86,26 @@ pub(super) async fn judge_all(submitter: &Submitter<'_>, found: Found) -> Outcom
     Ok(Judged { graded, skipped, doubts })
 }
 
-async fn submit_first_tries(submitter: &Submitter<'_>, found: &Found) -> Outcome<VecDeque<HandIn>> {
-    let by_user: Vec<&[Program]> = found.programs.chunk_by(|one, other| one.user == other.user).collect();
-    let mut queue = VecDeque::new();
-    let mut report_at = Instant::now();
-    for programs in &by_user {
-        if report_at <= Instant::now() {
-            err!("submitting hand-in {} of {}", queue.len() + 1, by_user.len());
-            report_at = Instant::now() + PROGRESS_INTERVAL;
-        }
-        let files = found.hand_ins.get(&programs[0].user).map_or(&[][..], Vec::as_slice);
-        let inventory = Inventory::read(submitter.folder, &programs[0], files);
-        let plan = submitter.plan(programs, files, &inventory).await?;
-        let mut hand_in = HandIn { programs: programs.to_vec(), inventory, plan, pending: None };
-        hand_in.submit_next_try(submitter).await?;
-        queue.push_back(hand_in);
+fn by_user(programs: Vec<Program>) -> BTreeMap<String, Vec<Program>> {
+    let mut all: BTreeMap<String, Vec<Program>> = BTreeMap::new();
+    for program in programs {
+        all.entry(program.user.clone()).or_default().push(program);
     }
-    Ok(queue)
+    all
+}
+
+/// Whether a further hand-in may be planned. The steps of a plan bound its memory.
+fn has_room(open: &VecDeque<HandIn>, limits: &Limits) -> bool {
+    open.len() < limits.open_hand_ins && open.iter().map(|one| one.steps).sum::<usize>() <= limits.planning_steps / 2
 }
 
 struct HandIn {
+    paths: Vec<PathBuf>,
     /// The files that may be a start.
     programs: Vec<Program>,
-    inventory: Inventory,
     plan: Plan,
+    /// What the plan has taken of its budget.
+    steps: usize,
     pending: Option<Pending>,
 }
 
@@ -106,6 +118,15 @@ struct Pending {
 }
 
 impl HandIn {
+    fn doubts(&self, best: &Graded, download: &Download) -> Vec<Doubt> {
+        if best.is_accepted() {
+            return Vec::new();
+        }
+        let inventory = Inventory::read(download.folder(), &self.programs[0], &self.paths);
+        let mut reader = Reader::default();
+        doubts::find(&self.plan.project, best, &inventory, &mut |path| reader.read(path))
+    }
+
     async fn submit_next_try(&mut self, submitter: &Submitter<'_>) -> Outcome<()> {
         let mut reader = Reader::default();
         while let Some(place @ (at, index)) = self.plan.project.next_try() {
@@ -123,19 +144,20 @@ impl HandIn {
                     self.pending = Some(Pending { place, program, receipt });
                     break;
                 }
-                Err(why) => why,
+                Err(why) => submitter.download.shown(&why),
             };
             if index == 0 && !start.is_rival {
                 self.plan.skipped.insert(start.file.clone(), Skip::Refused(why.clone()));
             }
-            start.tries[index].progress = Progress::Refused(why);
+            start.tries[index].progress = tries::Progress::Refused(why);
         }
         Ok(())
     }
 
-    async fn await_result(&mut self, session: Session<'_>) -> Outcome<()> {
+    async fn await_result(&mut self, run: &Run<'_>) -> Outcome<()> {
+        let session = run.session;
         let Some(Pending { place: (at, index), program, receipt }) = self.pending.take() else { return Ok(()) };
-        let status = wait(session, receipt.id.0).await?;
+        let status = wait(run, receipt.id.0).await?;
         let points = |points: Option<f64>| points?.try_into().ok();
         let start = &mut self.plan.project.starts[at];
         let mut result = Graded {
@@ -160,9 +182,19 @@ impl HandIn {
                 exclude(session, receipt.id, "a try with a stray source of its hand-in").await?;
             }
         }
-        start.tries[index].progress = Progress::Ended(Box::new(result));
+        start.tries[index].progress = tries::Progress::Ended(Box::new(result));
         Ok(())
     }
+}
+
+/// Returns once the submission is judged, parked or cancelled. It holds no connection between its polls.
+async fn wait(run: &Run<'_>, id: Uuid) -> Outcome<LiveStatus> {
+    let poll = async || {
+        let (_, status) =
+            live_status::read(run.session.pool, id).await?.ok_or(OperationError::NotFound("submission"))?;
+        Ok((status.is_final() || status.state == State::Parked).then_some(status))
+    };
+    until(poll, async || run.report(Progress::Waiting(id))).await
 }
 
 /// Keeps a try out of the results, unless somebody has included it.

@@ -1,0 +1,148 @@
+//! The JSON with which a grading ends.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use judge_relay_grading::feedback;
+use judge_relay_grading::grades::table::{Need, Row, Table};
+use judge_relay_operations::common::spreadsheet::{BYTE_ORDER_MARK, Dialect};
+use judge_relay_operations::grading::Report;
+use judge_relay_store::reports::result_table::CountedSubmission;
+use serde::Serialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::ApiError;
+
+const OTHER_SUBMISSIONS_MAX: usize = 1_000;
+
+/// The result of a grading. Its texts are English, and write a parameter such as `keep_grades` as `--keep-grades`.
+#[derive(Serialize, ToSchema)]
+pub struct GradingReport {
+    /// Whether each hand-in has a grade that can be relied on.
+    complete: bool,
+    /// moodle, canvas or blackboard.
+    platform: String,
+    /// The number of hand-ins that this request has submitted.
+    submitted: usize,
+    /// The number of hand-ins whose submissions an earlier request or command has made.
+    unchanged: usize,
+    /// Whether results come from an older version of the problem, and need a rejudge.
+    outdated: bool,
+    /// Those that need the teacher come first.
+    hand_ins: Vec<GradedHandIn>,
+    /// What the teacher should know before the files go to the platform.
+    warnings: Vec<String>,
+    /// Lines about skipped files, and about grades that may be too low.
+    notes: Vec<String>,
+    /// The students in the gradebook who have handed in nothing.
+    without_hand_in: Vec<String>,
+    /// Up to 1,000 submissions that count in the course's results, but not for these grades.
+    other_submissions: Vec<OtherSubmission>,
+    /// The gradebook's column that has the grades.
+    column: Option<String>,
+    /// The filled gradebook. Without a gradebook, it is the table of hand-ins.
+    grades_csv: String,
+    /// A zip with a text file for each judged hand-in, in Base64.
+    feedback_zip: String,
+}
+
+/// What has become of one student's files.
+#[derive(Serialize, ToSchema)]
+pub struct GradedHandIn {
+    /// The student's name or number on the platform.
+    student: String,
+    /// Null if nothing was submitted.
+    user_id: Option<String>,
+    /// The submission that gives the grade.
+    submission_id: Option<Uuid>,
+    /// Whether it lacks a grade, or may deserve a better one.
+    needs_teacher: bool,
+    /// The points, if it has a grade.
+    grade: Option<f64>,
+    /// Instead of the grade, for a problem without points and without a gradebook.
+    solved: Option<bool>,
+    /// Whether `keep_grades` has kept another grade.
+    kept: bool,
+    /// The other grade that the gradebook had.
+    replaces: Option<f64>,
+    /// The platform's words for drafts and late work.
+    status: Option<String>,
+    /// Moodle's "yes" or "no", if a worksheet that is not English has locked grades.
+    can_be_changed: Option<String>,
+    /// Why it has a zero or no grade, and which file was graded.
+    remark: Option<String>,
+}
+
+/// A submission that has no file in the download.
+#[derive(Serialize, ToSchema)]
+pub struct OtherSubmission {
+    id: Uuid,
+    user_id: String,
+}
+
+impl GradingReport {
+    pub(super) fn of(
+        mut report: Report,
+        mut warnings: Vec<String>,
+        notes: Vec<String>,
+    ) -> Result<GradingReport, ApiError> {
+        let complete = report.is_complete();
+        let unchanged = report.unchanged();
+        let column = report.gradebook.as_ref().map(|filled| filled.summary.column.clone());
+        let (grades_csv, summary) = match report.gradebook {
+            Some(filled) => (filled.csv, filled.summary),
+            None => (table_as_csv(&report.hand_ins), Default::default()),
+        };
+        warnings.extend(report.faults.iter().map(ToString::to_string).chain(summary.all_warnings()));
+        if !report.mismatches.earlier.is_empty() {
+            let count = report.mismatches.earlier.len();
+            warnings.push(format!("submissions of earlier gradings still count in the course's results: {count}"));
+        }
+        let others = report.mismatches.earlier.into_iter().chain(report.mismatches.others);
+        let other = |CountedSubmission { id, user_id, .. }| OtherSubmission { id, user_id };
+        report.hand_ins.sort_by_key(|row| row.need);
+        Ok(GradingReport {
+            complete,
+            platform: report.layout.map(|layout| layout.platform.option()).unwrap_or_default(),
+            submitted: report.graded.len() - unchanged,
+            unchanged,
+            outdated: report.results.problems.iter().any(|problem| problem.rejudge_command.is_some()),
+            hand_ins: report.hand_ins.into_iter().map(GradedHandIn::of).collect(),
+            warnings,
+            notes,
+            without_hand_in: summary.without_hand_in,
+            other_submissions: others.take(OTHER_SUBMISSIONS_MAX).map(other).collect(),
+            column,
+            grades_csv,
+            feedback_zip: STANDARD.encode(feedback::pack(&report.feedback.files).map_err(|error| {
+                log::error!("the feedback of a grading cannot be packed: {error}");
+                ApiError::Internal
+            })?),
+        })
+    }
+}
+
+impl GradedHandIn {
+    fn of(row: Row) -> GradedHandIn {
+        GradedHandIn {
+            student: row.student,
+            user_id: row.user_id,
+            submission_id: row.submission_id,
+            needs_teacher: row.need != Need::Nothing,
+            grade: row.grade.map(f64::from),
+            solved: row.solved,
+            kept: row.kept,
+            replaces: row.replaces.map(f64::from),
+            status: row.status,
+            can_be_changed: row.can_be_changed,
+            remark: row.remark,
+        }
+    }
+}
+
+fn table_as_csv(hand_ins: &[Row]) -> String {
+    let Table { head, rows } = Table::of(hand_ins);
+    let mut csv = format!("{BYTE_ORDER_MARK}{}", Dialect::DecimalPoint.line(&head));
+    csv.extend(rows.iter().map(|row| Dialect::DecimalPoint.line(row)));
+    csv
+}

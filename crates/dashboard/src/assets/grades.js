@@ -1,0 +1,119 @@
+// Fills in the report of a grading. Names and remarks only ever become text nodes.
+
+/**
+ * A student's name, which leads to the submission if there is one. The new tab keeps the report open.
+ * @param {HTMLFormElement} form
+ * @param {string} name
+ * @param {string | null} submissionId
+ */
+function studentLink(form, name, submissionId) {
+  const text = make("bdi", { translate: "no" }, name);
+  if (!submissionId) return text;
+  const url = new URL(form.dataset.submissions ?? "", location.href);
+  url.pathname += submissionId;
+  return make("a", { href: url.href, target: "_blank" }, text);
+}
+
+/**
+ * @param {ApiObject} handIn
+ * @param {Record<string, string>} labels
+ */
+function gradeText({ grade, solved, kept }, labels) {
+  if (grade !== null) return String(grade);
+  if (solved !== null) return solved ? labels.solved : labels.unsolved;
+  return kept ? labels.kept : labels.none;
+}
+
+/**
+ * @param {HTMLFormElement} form
+ * @param {ApiObject} handIn
+ * @param {Record<string, string>} labels
+ */
+function handInRow(form, handIn, labels) {
+  const remark = handIn.remark ? [make("span", { lang: "en" }, withLabelsForFlags(form, handIn.remark))] : [];
+  return make(
+    "tr",
+    {},
+    make("td", {}, studentLink(form, handIn.student, handIn.submission_id)),
+    make("td", {}, make("span", { class: handIn.needs_teacher ? "badge warn" : "badge" }, gradeText(handIn, labels))),
+    make("td", { "data-if": "replaces" }, String(handIn.replaces ?? "")),
+    make("td", { "data-if": "status", translate: "no" }, handIn.status ?? ""),
+    make("td", { "data-if": "locks", translate: "no" }, handIn.can_be_changed ?? ""),
+    make("td", { class: "wide" }, ...remark),
+  );
+}
+
+/**
+ * Removes each element whose `data-if` names something that the report does not have.
+ * @param {HTMLElement} place
+ * @param {ApiObject} report
+ */
+function removeUnneeded(place, report) {
+  /** @type {ApiObject[]} */
+  const handIns = report.hand_ins;
+  /** @type {Record<string, boolean>} */
+  const has = {
+    [report.platform]: true,
+    gradebook: report.column !== null,
+    table: report.column === null,
+    outdated: report.outdated,
+    warnings: report.warnings.length > 0,
+    notes: report.notes.length > 0,
+    absent: report.without_hand_in.length > 0,
+    others: report.other_submissions.length > 0,
+    replaces: handIns.some((one) => one.replaces !== null),
+    status: handIns.some((one) => one.status),
+    locks: handIns.some((one) => one.can_be_changed),
+  };
+  for (const element of place.querySelectorAll("[data-if]")) {
+    const needs = element.getAttribute("data-if")?.split(" ") ?? [];
+    if (!needs.every((name) => has[name])) element.remove();
+  }
+}
+
+/**
+ * @param {string} id
+ * @param {any[]} values
+ * @param {(value: any) => Node | string} show
+ */
+function fillList(id, values, show) {
+  for (const value of values) document.getElementById(id)?.append(make("li", {}, show(value)));
+}
+
+/**
+ * @param {HTMLFormElement} form
+ * @param {ApiObject} report
+ * @param {Record<string, string>} scope The problem and the course, as filters of the page Results.
+ * @param {Record<string, string>} labels
+ */
+async function showGrades(form, report, scope, labels) {
+  const [place] = all(main, "div", "#grades");
+  place.replaceChildren(all(main, "template", "#grades-template")[0].content.cloneNode(true));
+  /** @type {ApiObject[]} */
+  const handIns = report.hand_ins;
+  const platform = all(form, "option").find((option) => option.value === report.platform)?.text;
+  const toCheck = handIns.filter((one) => one.needs_teacher).length;
+  setText(
+    "grades-counts",
+    [platform, fill(labels.handIns, handIns.length), fill(labels.needTeacher, toCheck)].join(" · "),
+  );
+  setText("grades-column", fill(labels.column, report.column));
+  document.getElementById("grades-rows")?.append(...handIns.map((one) => handInRow(form, one, labels)));
+  fillList("grades-warnings", report.warnings, (text) => apiText(text, form));
+  fillList("grades-notes", report.notes, (text) => withLabelsForFlags(form, text));
+  fillList("grades-absent", report.without_hand_in, String);
+  fillList("grades-others", report.other_submissions, (one) => studentLink(form, one.user_id, one.id));
+
+  const [rejudge] = all(place, "a", "#grades-rejudge");
+  rejudge.search = String(new URLSearchParams([...new URLSearchParams(rejudge.search), ...Object.entries(scope)]));
+  const [grades, feedback] = all(place, "a", "[download]");
+  const zip = Uint8Array.from(atob(report.feedback_zip), (character) => character.charCodeAt(0));
+  grades.href = URL.createObjectURL(new Blob([report.grades_csv], { type: "text/csv" }));
+  feedback.href = URL.createObjectURL(new Blob([zip], { type: "application/zip" }));
+
+  removeUnneeded(place, report);
+  prepareTables(place);
+  await translateTexts(place);
+  place.focus({ preventScroll: true });
+  place.scrollIntoView();
+}

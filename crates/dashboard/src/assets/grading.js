@@ -1,0 +1,132 @@
+// Sends the form of the page Grading, shows the progress, and continues an interrupted grading.
+
+/** The pause after 0, 1 and 2 requests in a row that have made no progress. After one more, the page gives up. */
+const GRADING_PAUSES_MS = [1000, 5000, 20_000];
+/** The service sends an event every second. A longer silence than this is a broken connection. */
+const GRADING_SILENCE_MS = 60_000;
+
+/**
+ * The files are the body, the problem is in the path, and the other fields are the query.
+ * @param {HTMLFormElement} form
+ * @param {Record<string, string>} labels
+ */
+async function gradingRequestOf(form, labels) {
+  const url = new URL(form.dataset.url ?? "", location.href);
+  const body = new FormData();
+  const { problem_id, ...fields } = Object.fromEntries(new FormData(form));
+  const problem = String(problem_id).trim();
+  url.pathname += `${encodeURIComponent(problem)}/gradings`;
+  for (const [name, value] of Object.entries(fields)) {
+    if (typeof value === "string") {
+      if (value.trim()) url.searchParams.set(name, value.trim());
+    } else if (value.name) {
+      // A browser cannot send a file that has changed since it was chosen, and would report a network error.
+      const firstByte = value.slice(0, 1);
+      await firstByte.arrayBuffer().catch(() => {
+        throw new ApiError({ title: fill(labels.fileChanged, value.name) });
+      });
+      body.set(name, value);
+    }
+  }
+  const filter = url.searchParams.has("contest_id") ? "contest_id" : "course_id";
+  return { url, body, scope: { problem_id: problem, [filter]: url.searchParams.get(filter) ?? "" } };
+}
+
+/**
+ * The data of server-sent events. An EventSource cannot send files.
+ * @param {Response} response
+ * @returns {AsyncGenerator<ApiObject>}
+ */
+async function* eventsOf(response) {
+  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+  let unfinished = "";
+  while (reader) {
+    const timer = setTimeout(() => reader.cancel(), GRADING_SILENCE_MS);
+    const { done, value } = await reader.read().finally(() => clearTimeout(timer));
+    if (done) return;
+    const lines = value.split("\n");
+    lines[0] = unfinished + lines[0];
+    unfinished = lines.pop() ?? "";
+    for (const line of lines) if (line.startsWith("data:")) yield JSON.parse(line.slice("data:".length));
+  }
+}
+
+/**
+ * @param {{url: URL, body: FormData}} request
+ * @param {Record<string, string>} labels
+ * @param {(progress: ApiObject) => void} showProgress
+ * @returns {Promise<ApiObject>} The last event. It has neither a report nor an error if the connection has ended early.
+ */
+async function requestGrading({ url, body }, labels, showProgress) {
+  const headers = { "X-Judge-Relay-Form": document.body.dataset.form ?? "" };
+  try {
+    const response = await fetch(url, { method: "POST", headers, body });
+    const { status, statusText } = response;
+    if (response.headers.get("Content-Type") === "application/problem+json") return { error: await response.json() };
+    // Any other error comes from a proxy.
+    if (status >= 500 || status === 408) return {};
+    if (!response.ok) return { error: { title: status === 413 ? labels.tooLarge : `${status} ${statusText}` } };
+    for await (const event of eventsOf(response)) {
+      if (!event.progress) return event;
+      showProgress(event.progress);
+    }
+    return {};
+  } catch {
+    return {};
+  }
+}
+
+/**
+ * @param {HTMLFormElement} form
+ * @param {HTMLProgressElement} bar
+ * @returns {Promise<(Node | string)[]>} The message for a grading that is unfinished.
+ */
+async function gradeToEnd(form, bar) {
+  /** @type {Record<string, string>} */
+  const labels = JSON.parse(form.dataset.labels ?? "{}");
+  const request = await gradingRequestOf(form, labels);
+  let mostDone = 0;
+  let fruitless = 0;
+  let delay = "";
+  /** @param {ApiObject} progress */
+  const showProgress = ({ done, total, waiting }) => {
+    if (!total) return;
+    mostDone = Math.max(mostDone, done);
+    delay = waiting ? labels.waiting : "";
+    bar.value = mostDone / total;
+    setText("grading-status", `${fill(labels.judging, `${mostDone} / ${total}`)} ${delay}`);
+  };
+  setText("grading-status", labels.sending);
+  for (;;) {
+    const doneBefore = mostDone;
+    const { report, error } = await requestGrading(request, labels, showProgress);
+    if (report) {
+      await showGrades(form, report, request.scope, labels);
+      return [];
+    }
+    isSignedOut = error?.status === 401;
+    if (error && !error.retry_after) throw new ApiError(error);
+    fruitless = mostDone > doneBefore ? 0 : fruitless + 1;
+    if (fruitless === GRADING_PAUSES_MS.length) {
+      const cause = error ? [apiText(error.title), ": ", apiText(error.detail)] : [labels.cutOff];
+      return [make("b", { class: "alarm" }, labels.unfinished), " ", ...cause, " ", delay];
+    }
+    setText("grading-status", labels.resuming);
+    await new Promise((resolve) => setTimeout(resolve, GRADING_PAUSES_MS[fruitless]));
+  }
+}
+
+/** @param {HTMLFormElement} form */
+async function gradeHandIns(form) {
+  const [bar] = all(form, "progress");
+  const [status] = all(form, "p", "#grading-status");
+  document.getElementById("grades")?.replaceChildren();
+  bar.removeAttribute("value");
+  bar.hidden = false;
+  const message = await gradeToEnd(form, bar).finally(() => {
+    bar.hidden = true;
+    status.replaceChildren();
+  });
+  status.append(...message);
+  await translateTexts(status);
+}

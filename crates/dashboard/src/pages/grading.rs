@@ -1,0 +1,184 @@
+//! The page that grades a learning platform's download. `grading.js` sends its form, and `grades.js` fills its report.
+
+use judge_relay_api::auth::Permission;
+use judge_relay_api::error::ApiError;
+use judge_relay_operations::problems::report;
+use judge_relay_store::reports::names::NameKind;
+use judge_relay_store::reports::search::choices::{self, Scopes};
+use maud::{Markup, html};
+use serde_json::json;
+
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::layout::Page;
+use crate::{chooser, panels};
+
+/// The id of any further problem can be typed.
+const PROBLEMS_OFFERED: i64 = 200;
+const PLATFORMS: [&str; 3] = ["Moodle", "Canvas", "Blackboard"];
+const PATTERN_EXAMPLE: &str = r"(?<user>[^/]+?)_\d+_assignsubmission_file.*/median\.py";
+
+pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
+    context.caller.must(Permission::Operate)?;
+    let problems = report::list(context.api.session(&context.caller), "", None, PROBLEMS_OFFERED).await?.items;
+    let tenant = context.caller.tenant.clone();
+    let scopes = panels::load(context, &context.caller.tenant, async move |pool| choices::scopes(pool, &tenant).await);
+    let scopes: Scopes = scopes.await.last().cloned().unwrap_or_default();
+    let body = html! {
+        div.lead { div { h1 { (context.label(L::Grading)) } p.quiet { (context.label(L::GradingHelp)) } } }
+        @if problems.is_empty() {
+            p.sheet { a href=(context.to("problems")) { (context.label(L::GradingNeedsProblem)) } }
+        }
+        (form(context))
+        datalist #problems { @for one in &problems { option value=(one.problem_id) label=[&one.name] {} } }
+        datalist #courses { @for course in &scopes.courses { option value=(course.id) {} } }
+        div.stack #grades tabindex="-1" {}
+        template #grades-template { (summary(context)) (hand_ins(context)) (remainder(context)) }
+    };
+    Ok(Page::still(context.label(L::Grading), body))
+}
+
+fn form(context: &PageContext) -> Markup {
+    html! { form.sheet.stack #grading data-url=(context.api("admin/problems/")) data-labels=(script_labels(context))
+        data-submissions=(context.to("submissions/")) {
+        div.pair {
+            label {
+                span { (context.label(L::Problem)) }
+                input name="problem_id" list="problems" required maxlength="128" autocomplete="off";
+            }
+            label {
+                span { (context.label(L::Course)) }
+                input name="course_id" list="courses" maxlength="128" autocomplete="off"
+                    placeholder=(context.label(L::GradingCourseHint));
+            }
+            label {
+                span { (context.label(L::HandIns)) }
+                input type="file" name="hand_ins" accept=".zip" required;
+                small { (context.label(L::HandInsHelp)) }
+            }
+            label {
+                span { (context.label(L::Gradebook)) }
+                input type="file" name="gradebook" accept=".csv,.tsv,.txt" data-flag="--gradebook";
+                small { (context.label(L::GradebookHelp)) }
+            }
+        }
+        @for (name, label) in [("scale", L::ScaleGrades), ("keep_grades", L::KeepGrades)] {
+            label.check {
+                input type="checkbox" name=(name) value="true" data-flag=(flag(name));
+                span { (context.label(label)) }
+            }
+        }
+        div.pair {
+            (text_field(context, "pattern", L::FilePattern, html! {
+                (context.label(L::FilePatternHelp)) " " code { (PATTERN_EXAMPLE) }
+            }))
+            (text_field(context, "column", L::GradeColumn, html! { (context.label(L::GradeColumnHelp)) }))
+        }
+        (rare_fields(context))
+        div { button { (context.label(L::GradeHandIns)) } }
+        progress hidden aria-labelledby="grading-status" {}
+        p #grading-status role="status" {}
+    } }
+}
+
+fn rare_fields(context: &PageContext) -> Markup {
+    html! { details {
+        summary { (context.label(L::GradingMoreOptions)) }
+        div.three {
+            label { span { (context.label(L::Platform)) } select name="platform" data-flag="--platform" {
+                option value="" { (context.label(L::RecognisePlatform)) }
+                @for name in PLATFORMS { option value=(name.to_lowercase()) translate="no" { (name) } }
+            } }
+            (text_field(context, "language", L::ProgramLanguage, html! { (context.label(L::GradingLanguageHelp)) }))
+            (text_field(context, "options", L::GradingLanguageOptions, html! { code { "version=c++20,o2=false" } }))
+            (chooser::field(context, "contest_id", NameKind::Contest))
+        }
+    } }
+}
+
+fn text_field(context: &PageContext, name: &str, label: L, help: Markup) -> Markup {
+    html! { label {
+        span { (context.label(label)) }
+        input name=(name) autocomplete="off" spellcheck="false" data-flag=(flag(name));
+        small { (help) }
+    } }
+}
+
+/// What the service's messages call a field.
+fn flag(name: &str) -> String {
+    format!("--{}", name.replace('_', "-"))
+}
+
+/// The script removes each element whose `data-if` does not hold.
+fn summary(context: &PageContext) -> Markup {
+    html! { section.sheet.stack {
+        h2 #grades-counts {}
+        div data-if="outdated" {
+            p.alarm { (context.label(L::GradesAreOutdated)) }
+            a.button #grades-rejudge href=(context.to("results")) target="_blank" { (context.label(L::OpenRejudge)) }
+        }
+        ul #grades-warnings data-if="warnings" {}
+        div.pair {
+            div {
+                p { a.button download="grades.csv" { (context.label(L::DownloadGrades)) } }
+                p #grades-column data-if="gradebook" {}
+                p data-if="gradebook moodle" { (context.label(L::GradesToMoodle)) }
+                p data-if="gradebook canvas" { (context.label(L::GradesToCanvas)) }
+                p data-if="table" { (context.label(L::GradesByHand)) }
+            }
+            div {
+                p { a.button download="feedback.zip" { (context.label(L::DownloadFeedback)) } }
+                p data-if="moodle" { (context.label(L::FeedbackToMoodle)) }
+                p data-if="canvas" { (context.label(L::FeedbackToCanvas)) }
+                p data-if="blackboard" { (context.label(L::FeedbackToBlackboard)) }
+            }
+        }
+    } }
+}
+
+fn hand_ins(context: &PageContext) -> Markup {
+    html! { section.sheet.bare { div.scroll { table.cards {
+        thead { tr {
+            th { (context.label(L::Student)) }
+            th { (context.label(L::Grade)) }
+            th data-if="replaces" { (context.label(L::ReplacedGrade)) }
+            th data-if="status" { (context.label(L::StatusOnPlatform)) }
+            th data-if="locks" { (context.label(L::GradeCanBeChanged)) }
+            th { (context.label(L::Remark)) }
+        } }
+        tbody #grades-rows {}
+    } } } }
+}
+
+fn remainder(context: &PageContext) -> Markup {
+    html! {
+        section.sheet data-if="notes" { h2 { (context.label(L::GradingNotes)) } ul #grades-notes lang="en" {} }
+        section.sheet data-if="absent" { h2 { (context.label(L::WithoutHandIn)) } ul #grades-absent translate="no" {} }
+        section.sheet data-if="others" {
+            h2 { (context.label(L::OtherSubmissions)) }
+            p { (context.label(L::OtherSubmissionsHelp)) }
+            ul #grades-others {}
+        }
+    }
+}
+
+fn script_labels(context: &PageContext) -> String {
+    let labels = json!({
+        "sending": context.label(L::GradingSends),
+        "judging": context.label(L::GradingJudges),
+        "waiting": context.label(L::GradingWaits),
+        "resuming": context.label(L::GradingResumes),
+        "unfinished": context.label(L::GradingIsUnfinished),
+        "cutOff": context.label(L::GradingWasCutOff),
+        "tooLarge": context.label(L::GradingIsTooLarge),
+        "fileChanged": context.label(L::GradingFileChanged),
+        "handIns": context.label(L::HandInCount),
+        "needTeacher": context.label(L::HandInsToCheck),
+        "column": context.label(L::GradesAreInColumn),
+        "solved": context.label(L::GradeSolved),
+        "unsolved": context.label(L::GradeUnsolved),
+        "kept": context.label(L::GradeKept),
+        "none": context.label(L::NoGrade),
+    });
+    labels.to_string()
+}

@@ -1,0 +1,104 @@
+//! Labels of the page Grading.
+
+labels! {
+    Grading "Grading" "作业评分"
+    GradingHelp
+        "Grade a download from Moodle, Canvas or Blackboard. The same files again are not judged twice."
+        "为从 Moodle、Canvas 或 Blackboard 下载的作业评分。\
+         再次发送相同的文件不会重复评测。"
+    GradingNeedsProblem "Upload your exercise as a problem first." "请先将练习作为题目上传。"
+    GradingCourseHint "A name of your choice, such as cs1" "自选名称，例如 cs1"
+    HandIns "Hand-ins" "学生作业"
+    HandInsHelp
+        "Choose or drop the zip with all of them, as your platform gives it."
+        "选择或拖入平台提供的包含全部作业的压缩包。"
+    Gradebook "Gradebook" "成绩册"
+    GradebookHelp
+        "Optional: Moodle's grading worksheet, or the export of Canvas's gradebook."
+        "可选：Moodle 的评分工作表，或 Canvas 导出的成绩册。"
+    ScaleGrades "Scale to the assignment's maximum" "按作业满分换算"
+    KeepGrades "Keep the grades that the gradebook has" "保留成绩册中已有的成绩"
+    FilePattern "File pattern" "文件匹配模式"
+    FilePatternHelp
+        "Optional: chooses each student's main file. For example, in Moodle:"
+        "可选：指定每位学生的主文件。以 Moodle 为例："
+    GradeColumn "Column of the grades" "成绩所在列"
+    GradeColumnHelp
+        "Optional: for Canvas, the assignment's title, unless it is the problem's id."
+        "可选：Canvas 中的作业标题；与题目 ID 相同时可留空。"
+    GradingMoreOptions "Platform, language and contest" "平台、语言和比赛"
+    Platform "Platform" "平台"
+    RecognisePlatform "Recognise it" "自动识别"
+    GradingLanguageHelp "By default, a file's extension tells it." "默认由文件扩展名决定。"
+    GradingLanguageOptions "Options of the language" "语言选项"
+    GradeHandIns "Grade the hand-ins" "为作业评分"
+    GradingSends "Sending and reading the files…" "正在发送并读取文件…"
+    GradingJudges "Hand-ins judged: {}. Keep this page open." "已评测的作业：{}。请保持本页面打开。"
+    GradingWaits
+        "A verdict takes long. The page Overview shows whether judging is held up."
+        "评测结果迟迟未出。总览页面会显示评测是否受阻。"
+    GradingResumes "The grading was interrupted. Continuing…" "评分被中断，正在继续…"
+    GradingIsUnfinished
+        "The grading is unfinished. Press the button again to continue it."
+        "评分尚未完成。再次点击按钮即可继续。"
+    GradingWasCutOff
+        "The connection keeps ending early. Probably a proxy's timeout is too short, or the service is down. Tell its \
+         operator."
+        "连接多次提前中断。可能是代理的超时时间过短，或服务已停止。请告知运维人员。"
+    GradingIsTooLarge
+        "A proxy refuses files of this size. Ask the service's operator to raise its limit."
+        "代理拒绝了这么大的文件。请运维人员提高其上限。"
+    GradingFileChanged "The file {} has changed or moved. Choose it again." "文件 {} 已更改或移动，请重新选择。"
+    HandInCount "Hand-ins: {}" "作业：{} 份"
+    HandInsToCheck "For you to check: {}" "需要您核查：{} 份"
+    GradesAreOutdated
+        "Some verdicts are from an older version of the problem, and give no grade. Rejudge them, apply the new \
+         verdicts, and then grade again here."
+        "部分评测结果来自题目的旧版本，不能给出成绩。请重判并应用新结果，然后在此重新评分。"
+    OpenRejudge "Open the rejudge in a new tab" "在新标签页中打开重判"
+    DownloadGrades "Download the grades" "下载成绩"
+    DownloadFeedback "Download the feedback" "下载反馈"
+    GradesAreInColumn "The grades are in the column “{}”." "成绩位于“{}”列。"
+    GradesToMoodle
+        "In Moodle, choose “Upload grading worksheet”. After any earlier upload, tick “Allow updating records that \
+         have been modified more recently”. That overwrites grades and comments entered since your download; if there \
+         are any, grade again with a fresh worksheet."
+        "在 Moodle 中选择上传评分工作表（“Upload grading worksheet”）。\
+         如果以前上传过，请勾选允许更新较新的记录（“Allow updating records that have been modified more recently”）。\
+         这会覆盖下载之后录入的成绩和评语；如有此类改动，请用新下载的工作表重新评分。"
+    GradesToCanvas
+        "In Canvas's gradebook, choose “Import”. Canvas imports every column, so grade again with a fresh export if \
+         any grade has changed."
+        "在 Canvas 的成绩册中选择“导入”。\
+         Canvas 会导入所有列，因此如有成绩变动，请重新导出后再评分。"
+    GradesByHand
+        "Without a gradebook, this file is the table below. Enter its grades in your platform by hand."
+        "未提供成绩册时，此文件就是下方的表格。请在平台中手动录入成绩。"
+    FeedbackToMoodle
+        "After the grades, choose “Upload multiple feedback files in a zip” in Moodle."
+        "上传成绩之后，在 Moodle 中选择以压缩包上传多个反馈文件（“Upload multiple feedback files in a zip”）。"
+    FeedbackToCanvas
+        "Unpack it, and attach each student's file to a comment in Canvas's SpeedGrader."
+        "解压后，在 Canvas 的 SpeedGrader 中将每位学生的文件附加到评论。"
+    FeedbackToBlackboard
+        "Unpack it, and attach each student's file to the feedback on their attempt in Blackboard."
+        "解压后，在 Blackboard 中将每位学生的文件附加到其作业的反馈。"
+    Student "Student" "学生"
+    Grade "Grade" "成绩"
+    ReplacedGrade "Replaces" "原成绩"
+    StatusOnPlatform "Status" "状态"
+    GradeCanBeChanged "Can be changed" "可否更改"
+    Remark "Remark" "备注（英文）"
+    GradeSolved "Solved" "通过"
+    GradeUnsolved "Not solved" "未通过"
+    GradeKept "Kept" "已保留"
+    NoGrade "No grade" "无成绩"
+    GradingNotes "Skipped files and doubts" "跳过的文件和疑点（英文）"
+    WithoutHandIn "Students without a hand-in" "未交作业的学生"
+    OtherSubmissions "Submissions without a file in this download" "在本次下载中没有对应文件的提交"
+    OtherSubmissionsHelp
+        "They come from earlier gradings or from elsewhere. They count on the page Results, but not for the grades \
+         above. If one should not count, exclude it on its page."
+        "它们来自以前的评分或其他来源，会计入成绩页面，但不影响上面的成绩。\
+         如某个提交不应计入，请在其页面将其排除。"
+}

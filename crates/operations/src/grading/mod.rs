@@ -1,0 +1,77 @@
+//! Grades the hand-ins of a course: submits each student's program, waits for the verdicts, and decides the grades.
+//!
+//! A grading keeps no state. Its idempotency keys follow from the files, so the same files continue it, whichever front
+//! end has begun it.
+
+mod earlier;
+mod feedback;
+mod inputs;
+mod judging;
+mod large_zips;
+mod limits;
+mod mismatches;
+mod namesakes;
+mod options;
+mod planning;
+mod problem_files;
+mod report;
+mod run;
+mod submitter;
+
+pub use judge_relay_grading::download::temporary_folder::remove_abandoned;
+use judge_relay_grading::hand_ins::skip;
+pub use judge_relay_package::Input;
+use judge_relay_store::StoreResult;
+use judge_relay_store::audit::{self, Action, DONE};
+use serde_json::json;
+
+use self::inputs::Inputs;
+pub use self::limits::Limits;
+pub use self::mismatches::Mismatches;
+pub use self::namesakes::Namesake;
+pub use self::options::{GradebookFile, Observer, Options, Origin, Progress};
+pub use self::report::{Fault, FilledGradebook, Report};
+use self::run::Run;
+use crate::common::retry::again;
+use crate::{Outcome, Session};
+
+/// Returns `None` if no program could be submitted; the notes say why.
+///
+/// It blocks its thread while it reads files, so a server must give it a thread of its own. Dropping the future stops
+/// it, and removes its temporary files.
+pub async fn grade(
+    session: Session<'_>,
+    hand_ins: Input,
+    options: &Options,
+    observer: Observer<'_>,
+) -> Outcome<Option<Report>> {
+    let run = &Run::begin(session, options, observer).await?;
+    let Inputs { download, layout, found, gradebook } = Inputs::read(run, hand_ins).await?;
+    let namesakes = namesakes::find(run, &download, &found.programs).await?;
+    again(async || record(run, found.hand_ins.len()).await).await?;
+    let judged = judging::judge_all(run, &download, found).await?;
+    for line in skip::lines(&judged.skipped) {
+        run.report(Progress::Note(download.shown(&line)));
+    }
+    for doubt in &judged.doubts {
+        run.report(Progress::Note(format!("check {}: {}", doubt.user, doubt.text)));
+    }
+    for namesake in &namesakes {
+        run.ask_to_check(&namesake.user, &namesake.describe());
+    }
+    namesakes::warn_of_new_ids(run, &download, &judged.graded).await?;
+    if judged.graded.is_empty() {
+        return Ok(None);
+    }
+    Report::read(run, download, layout, gradebook, judged, namesakes).await.map(Some)
+}
+
+/// The audit log gets its entry before the first submission, because a grading may be stopped at any time.
+async fn record(run: &Run<'_>, hand_ins: usize) -> StoreResult<()> {
+    let Session { pool, tenant, by, .. } = run.session;
+    let template = &run.options.template;
+    let details =
+        json!({ "tenant": tenant, "count": hand_ins, "course": template.course, "contest": template.contest });
+    let action = Action { actor: by, action: "problem.grade", target: &template.problem, outcome: DONE, details };
+    audit::record(&mut *pool.get().await?, &action).await
+}

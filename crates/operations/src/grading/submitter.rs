@@ -1,0 +1,109 @@
+//! Submits the tries of hand-ins under keys that follow from their content.
+
+use judge_relay_grading::download::zips::Reader;
+use judge_relay_grading::download::{Download, file_types};
+use judge_relay_grading::hand_ins::files::Program;
+use judge_relay_protocol::job::Feature;
+use judge_relay_protocol::problem::FurtherFiles;
+use judge_relay_store::delivery::controller;
+use serde_json::Value;
+use uuid::{Uuid, Version};
+
+use super::run::Run;
+use crate::common::retry::{again, operate_again};
+use crate::delivery::lanes;
+use crate::delivery::languages::LanguageNames;
+use crate::delivery::submissions::body::read_submission;
+use crate::delivery::submissions::submit::{self, Receipt};
+use crate::{InvalidField, OperationError, Outcome};
+
+pub(super) const KEY_PREFIX: &str = "folder-";
+
+pub(super) struct Submitter<'a> {
+    pub run: &'a Run<'a>,
+    pub download: &'a Download,
+    lanes: Vec<String>,
+    languages: LanguageNames,
+}
+
+impl<'a> Submitter<'a> {
+    pub async fn new(run: &'a Run<'a>, download: &'a Download) -> Outcome<Submitter<'a>> {
+        let lanes = lanes::names(run.session).await?;
+        Ok(Submitter { run, download, lanes, languages: LanguageNames::read(run.session.pool).await? })
+    }
+
+    /// Whether the judge takes further files. Otherwise their submission would be parked.
+    pub async fn takes_further_files(&self) -> Outcome<bool> {
+        let features = again(async || controller::features(self.run.session.pool).await).await?;
+        Ok(features.is_some_and(|features| features.has(Feature::FurtherFiles)))
+    }
+
+    /// The inner error says why the files are refused. Fails with invalid fields only if an option is at fault.
+    pub async fn submit(
+        &self,
+        program: &Program,
+        further: Option<&FurtherFiles>,
+        is_rival: bool,
+        reader: &mut Reader,
+    ) -> Outcome<Result<Receipt, String>> {
+        let stored = match self.body(program, further, reader) {
+            Ok(body) => self.store(program, body, is_rival).await,
+            Err(why) => return Ok(Err(why)),
+        };
+        match stored {
+            Err(OperationError::NotNow(why)) => Ok(Err(why)),
+            Err(OperationError::Invalid(fields)) => Ok(Err(fault_of_file(&fields).ok_or(fields)?)),
+            other => other.map(Ok),
+        }
+    }
+
+    /// `None` if the program cannot be submitted.
+    pub fn key(&self, program: &Program, further: Option<&FurtherFiles>, reader: &mut Reader) -> Option<String> {
+        Some(key_of(&self.body(program, further, reader).ok()?))
+    }
+
+    fn body(&self, program: &Program, further: Option<&FurtherFiles>, reader: &mut Reader) -> Result<String, String> {
+        let source = file_types::text(reader.read(&program.file).map_err(|error| error.to_string())?);
+        self.run.options.template.body(&program.file, &source, further, Some(&program.user), &self.run.extensions)
+    }
+
+    async fn store(&self, program: &Program, body: String, is_rival: bool) -> Outcome<Receipt> {
+        // A rival's submission gets excluded. If the file becomes the main file, it needs one that counts.
+        let key = if is_rival { key_of(&format!("rival {body}")) } else { key_of(&body) };
+        let new = read_submission(&with_name(body, program.name.as_deref()), &key, &self.lanes)?;
+        if let Some(warning) = self.languages.warning(&new.request) {
+            return Err(vec![InvalidField::new(warning.path, warning.message)].into());
+        }
+        operate_again(async || submit::submit(self.run.session, &new).await).await
+    }
+}
+
+/// The key follows from the content, so an unchanged program gets its earlier submission.
+fn key_of(body: &str) -> String {
+    format!("{KEY_PREFIX}{}", Uuid::new_v5(&Uuid::nil(), body.as_bytes()))
+}
+
+/// Whether a grading has made the key.
+pub(super) fn is_folder_key(key: &str) -> bool {
+    let hash = key.strip_prefix(KEY_PREFIX).and_then(|hash| Uuid::try_parse(hash).ok());
+    hash.is_some_and(|hash| hash.get_version() == Some(Version::Sha1))
+}
+
+/// The name is added after the key is made, because a new name makes no new submission.
+fn with_name(body: String, name: Option<&str>) -> String {
+    let (Some(name), Ok(mut fields)) = (name, body.parse::<Value>()) else { return body };
+    fields["user_name"] = name.into();
+    fields.to_string()
+}
+
+/// `None`: an option is at fault, so every other file would be refused too.
+fn fault_of_file(fields: &[InvalidField]) -> Option<String> {
+    let describe = |InvalidField { path, rule }: &InvalidField| match path.as_str() {
+        "$.files" => Some(format!("the files that it uses {rule}")),
+        "$.source" | "$.source_path" => Some(format!("it {rule}")),
+        "$.user_id" | "$.user_name" => Some(format!("the user's name {rule}")),
+        "$.language" => Some(format!("its language {rule}")),
+        _ => None,
+    };
+    Some(fields.iter().map(describe).collect::<Option<Vec<_>>>()?.join("; "))
+}

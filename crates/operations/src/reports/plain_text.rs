@@ -1,0 +1,110 @@
+//! Points, verdicts, cases and explanations as plain text, for the terminal and for feedback files.
+
+use chrono::SecondsFormat;
+use judge_relay_base::{table, visible};
+use judge_relay_protocol::job::result::{Difference, Excerpt, Explanation};
+
+use super::results::ResultCell;
+use super::results::feedback::Feedback;
+use super::submissions::details::{Details, ReportedCase};
+
+const FILE_WIDTH: usize = 80;
+
+/// Lays out a head and its rows.
+type Table = fn(&[&str], &[Vec<String>]) -> String;
+
+/// An id with its display name, if it has one.
+pub fn named(id: &str, name: Option<&str>) -> String {
+    name.map_or_else(|| id.to_owned(), |name| format!("{id} ({name})"))
+}
+
+pub fn text_of_points(cell: &ResultCell) -> String {
+    let mut text = match cell.score.zip(cell.max_score) {
+        Some((score, max_score)) => format!("points: {score} of {max_score}"),
+        None => format!("solved: {}", if cell.solved { "yes" } else { "no" }),
+    };
+    if cell.unjudged {
+        text += "\nA submission is not judged yet, so this result may change.";
+    }
+    text
+}
+
+pub fn text_of_submission(feedback: Option<&Feedback>) -> String {
+    let Some(feedback) = feedback else { return "The submission is no longer stored.".to_owned() };
+    let submission = &feedback.submission;
+    let mut text = submission.verdict.as_ref().map(|verdict| format!("verdict: {verdict}\n")).unwrap_or_default();
+    let received = submission.created_at.to_rfc3339_opts(SecondsFormat::Secs, true);
+    text += &format!("submission: {}, received {received}", submission.id);
+    if feedback.has_secret_files {
+        text += "\nThe problem has secret files. Output and messages that could quote them are left out.";
+    }
+    text + text_of_details(&feedback.details, table_in_file).as_str()
+}
+
+/// A file does not depend on the terminal of the process that writes it.
+fn table_in_file(head: &[&str], rows: &[Vec<String>]) -> String {
+    let rows = Vec::from_iter(rows.iter().map(|row| row.iter().map(|cell| visible::line(cell)).collect()));
+    table::within(FILE_WIDTH, head, &rows)
+}
+
+/// Each paragraph follows an empty line.
+pub fn text_of_details(details: &Details, table: Table) -> String {
+    let mut paragraphs = vec![details.compile_message.as_deref().unwrap_or_default().trim_end().to_owned()];
+    if details.cases.first().is_some_and(|case| !case.verdict.starts_with("compile_")) {
+        paragraphs.push(cases(&details.cases, table));
+    }
+    paragraphs.extend(details.explained().map(|(case, one)| explanation(case, one)));
+    paragraphs.extend(details.sandbox.iter().map(|name| format!("sandbox: {}", visible::line(name))));
+    paragraphs.iter().filter(|text| !text.is_empty()).flat_map(|text| ["\n\n", text.as_str()]).collect()
+}
+
+fn cases(cases: &[ReportedCase], table: Table) -> String {
+    let figure = |number: &Option<serde_json::Number>, unit: f64| {
+        number.as_ref().and_then(|number| number.as_f64()).map(|n| (n / unit).ceil().to_string()).unwrap_or_default()
+    };
+    let rows = cases.iter().enumerate().map(|(at, case)| {
+        vec![
+            case.name.clone().unwrap_or_else(|| (at + 1).to_string()),
+            case.limit.map_or_else(|| case.verdict.to_owned(), |limit| format!("{} ({limit})", case.verdict)),
+            figure(&case.time, 1.0),
+            case.wall_time.map(|ms| ms.to_string()).unwrap_or_default(),
+            figure(&case.memory, 1024.0),
+            case.extra_message.clone().unwrap_or_default(),
+        ]
+    });
+    table(&["case", "result", "ms", "wall ms", "KiB", ""], &rows.collect::<Vec<_>>())
+}
+
+fn explanation(case: &ReportedCase, explanation: &Explanation) -> String {
+    let name = case.name.clone().unwrap_or_else(|| explanation.case.to_string());
+    let mut head = vec![format!("case {name}: {}", case.verdict)];
+    head.extend(explanation.exit_code.map(|code| format!("exit code {code}")));
+    head.extend(explanation.signal.iter().map(|name| format!("signal {name}")));
+    head.extend((!explanation.public).then(|| "hidden from contestants".to_owned()));
+    let mut lines = vec![visible::line(&head.join(", "))];
+    lines.extend(explanation.difference.iter().map(difference));
+    lines.push(excerpt("input", "beginning", &explanation.input));
+    lines.extend(explanation.expected.iter().map(|text| excerpt("expected output", "beginning", text)));
+    lines.extend(explanation.output.iter().map(|text| excerpt("output", "beginning", text)));
+    if !explanation.error_output.text.is_empty() {
+        lines.push(excerpt("error output", "end", &explanation.error_output));
+    }
+    lines.join("\n")
+}
+
+/// Quotes and escapes show the blanks and invisible characters of both lines.
+fn difference(Difference { line, expected, received }: &Difference) -> String {
+    let quoted =
+        |text: &Option<String>| text.as_ref().map_or("the end of the output".to_owned(), |text| format!("{text:?}"));
+    format!("  first difference, in line {line}:\n    expected {}\n    received {}", quoted(expected), quoted(received))
+}
+
+/// The indentation keeps a program's lines apart from our own.
+pub fn excerpt(title: &str, kept_part: &str, excerpt: &Excerpt) -> String {
+    if excerpt.text.is_empty() {
+        return format!("  {title}: {}", if excerpt.truncated { "not shown" } else { "empty" });
+    }
+    let remark = if excerpt.truncated { format!(" (only its {kept_part})") } else { String::new() };
+    let lines: String = excerpt.text.split_terminator('\n').flat_map(|line| ["\n    ", line]).collect();
+    format!("  {title}{remark}:{lines}")
+}

@@ -1,0 +1,119 @@
+//! The route that grades a download: its refusals, and how it stops and continues.
+
+use std::fs;
+
+use http_body_util::BodyExt;
+use hyper::body::Incoming;
+use serde_json::{Value, json};
+
+use crate::harness::app::{Answer, Processes, TestApp, open};
+use crate::harness::course::{FORM_TYPE, form_of};
+use crate::harness::problems::{upload_pairs, zip_of};
+use crate::harness::wait::until_equal;
+
+const ROUTE: &str = "p/gradings?course_id=c";
+pub(super) const ACCEPTED: &str = "print(1) # // verdict: accepted";
+
+/// It has the fake judge, the problem `p` and the token `operator`.
+pub(super) async fn site(variables: &[(&str, &str)]) -> TestApp<Processes> {
+    let site = TestApp::builder().variables(variables).serve().await;
+    let token = "insert into api_tokens (token_hash, name, tenant, role)
+                 values (sha256('operator'), 'operator', 'default', 'operator')";
+    site.database.execute(token).await;
+    upload_pairs(&site.database.pool, "default", "p", &[("1", "1")]).await;
+    site
+}
+
+async fn post(site: &TestApp<Processes>, address: &str, body: &[u8]) -> Answer {
+    site.send("POST", &format!("/v1/admin/problems/{address}"), "operator", &[("Content-Type", FORM_TYPE)], body).await
+}
+
+/// No response may name the temporary folder, or use the name under which a file was sent.
+pub(super) async fn last_event(site: &TestApp<Processes>, address: &str, files: &[(&str, &[u8])]) -> Value {
+    let Answer { status, text, .. } = post(site, address, &form_of(files)).await;
+    assert!(status == 200 && !text.contains("judge-relay-grading") && !text.contains("sent-name"), "{text}");
+    text.lines().filter_map(|line| line.strip_prefix("data: ")).next_back().unwrap().parse().unwrap()
+}
+
+/// Returns the rest of the response, once a heartbeat shows that the download is unpacked.
+async fn begin(site: &TestApp<Processes>, form: &[u8]) -> Incoming {
+    let headers = [("Authorization", "Bearer operator"), ("Content-Type", FORM_TYPE)];
+    let mut body =
+        open("POST", &site.url(&format!("/v1/admin/problems/{ROUTE}")), &headers, form).await.unwrap().into_body();
+    loop {
+        let line = body.frame().await.unwrap().unwrap().into_data().unwrap();
+        if String::from_utf8_lossy(&line).contains("\"total\":40") {
+            return body;
+        }
+    }
+}
+
+#[actix::test]
+async fn a_stopped_grading_continues() {
+    let temporary = tempfile::tempdir().unwrap();
+    let site = site(&[("TMPDIR", temporary.path().to_str().unwrap())]).await;
+    let folders = async || fs::read_dir(&temporary).unwrap().count();
+    let submissions = async || site.database.row("select count(*) from submissions").await;
+    let download = zip_of(&Vec::from_iter((100..140).map(|user| (format!("ann_{user}_9001_a.py"), ACCEPTED))));
+    let form = form_of(&[("hand_ins", &download)]);
+    site.print(&["lanes", "pause", "default"]);
+
+    let leaving = begin(&site, &form).await;
+    let staying = begin(&site, &form).await;
+    post(&site, ROUTE, &form).await.problem(503);
+    until_equal("the open hand-ins", "32", submissions).await;
+    drop(leaving);
+    until_equal("the folders after a disconnect", 1, folders).await;
+    until_equal("the status with a free slot", 422, async || post(&site, ROUTE, b"x").await.status).await;
+
+    assert_eq!(site.drain().await, Some(0));
+    assert!(String::from_utf8_lossy(&staying.collect().await.unwrap().to_bytes()).contains("shutting-down"));
+    assert_eq!(folders().await, 0);
+
+    site.start_again().await;
+    let _killed = begin(&site, &form).await;
+    site.kill();
+    assert_eq!(folders().await, 1);
+    site.start_again().await;
+    until_equal("the folders after a start", 0, folders).await;
+
+    site.print(&["lanes", "resume", "default"]);
+    let report = &last_event(&site, ROUTE, &[("hand_ins", &download)]).await["report"];
+    assert_eq!(json!([report["unchanged"], report["complete"], submissions().await]), json!([32, true, "40"]));
+}
+
+#[actix::test]
+async fn bad_input_is_named() {
+    let site = site(&[]).await;
+    let download = zip_of(&[("ann_101_9001_a.py", ACCEPTED), ("bob_102_9002_a.py", &"#".repeat(2 << 20))]);
+    let file = ("hand_ins", &download[..]);
+    let form = form_of(&[file]);
+    let long_pattern = format!("pattern=(?%3Cuser%3E{})", "a".repeat(492));
+    for (query, body, field) in [
+        ("platform=ilias", &form[..], "query platform"),
+        ("pattern=a.py", &form, "query pattern"),
+        (&long_pattern, &form, "query pattern"),
+        ("scale=true", &form, "query scale"),
+        ("", &download, "$"),
+        ("", &form[..form.len() - 20], "$"),
+        ("", &[&vec![b' '; 2 << 20], &form[..]].concat(), "$"),
+        ("", &form_of(&[file, file]), "$"),
+        ("", &form_of(&[file, ("gradebook", &vec![b'a'; (4 << 20) + 1])]), "$.gradebook"),
+    ] {
+        assert_eq!(post(&site, &format!("{ROUTE}&{query}"), body).await.paths(), [field], "{query}");
+    }
+    assert_eq!(post(&site, "p/gradings", &form).await.paths(), ["query course_id"]);
+    for (zip, rule) in [
+        (download[..60].to_vec(), "cut short"),
+        (zip_of(&[("1.in", "")]), "no download from Moodle"),
+        (zip_of(&[("ann_101_9001_a.pdf", "")]), "skipped hand-ins.zip/ann_101_9001_a.pdf"),
+    ] {
+        let line = last_event(&site, ROUTE, &[("hand_ins", &zip)]).await;
+        assert!(line["error"]["problems"].to_string().contains(rule), "{line}");
+    }
+    assert_eq!(site.database.row("select count(*) from submissions").await, "0");
+
+    let report = &last_event(&site, ROUTE, &[file]).await["report"];
+    assert!(report["hand_ins"][0]["remark"].to_string().contains("bob_102_9002_a.py must have at most"), "{report}");
+    assert_eq!(json!([report["complete"], report["hand_ins"][1]["solved"]]), json!([false, true]));
+}
