@@ -50,7 +50,7 @@ labels! {
         "代理拒绝了这么大的文件。请运维人员提高其上限。"
     GradingFileChanged "The file {} has changed or moved. Choose it again." "文件 {} 已更改或移动，请重新选择。"
     HandInCount "Hand-ins: {}" "作业：{} 份"
-    HandInsToCheck "For you to check: {}" "需要您核查：{} 份"
+    HandInsToCheck "Missing or doubtful grades: {}" "缺少成绩或成绩存疑：{} 份"
     GradesAreOutdated
         "Some verdicts are from an older version of the problem, and give no grade. Rejudge them, apply the new \
          verdicts, and then grade again here."
