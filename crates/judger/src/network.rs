@@ -17,9 +17,9 @@ use tokio::time::{Instant, sleep};
 pub const SMALL_FILE_BYTES: u64 = 128 << 10;
 /// Transfers at once in each direction.
 const TURNS: usize = 16;
-/// Uploads at once while more outputs wait than run. The outputs then limit the rate of verdicts, and further copies of test data
-/// would only take CPU time from them.
-const UPLOADS_BEHIND_OUTPUTS: usize = TURNS_PER_SANDBOX + 1;
+/// While more outputs wait, uploads get only one turn. The judger is then overloaded, and further copies of test data
+/// would take CPU time from the outputs, which limit the rate of verdicts.
+const OUTPUT_BACKLOG: usize = 256;
 /// One sandbox gets only so many of them, so that a slow one does not hold up the others.
 const TURNS_PER_SANDBOX: usize = 4;
 /// A file takes one of its sandbox's turns for each so many bytes, so that a slow sandbox cannot hold all the memory.
@@ -53,7 +53,7 @@ impl Network {
     fn start_next(&self) {
         let [uploads, outputs] = &mut *self.queues.borrow_mut();
         outputs.start_up_to(TURNS);
-        uploads.start_up_to(if outputs.waiting.len() > TURNS { UPLOADS_BEHIND_OUTPUTS } else { TURNS });
+        uploads.start_up_to(if outputs.waiting.len() > OUTPUT_BACKLOG { 1 } else { TURNS });
     }
 }
 
@@ -195,10 +195,10 @@ mod tests {
     async fn uploads_yield_to_a_backlog_of_outputs() {
         let route = Route::new(&Rc::default());
         let _running = join_all((0..TURNS).map(|_| route.turn(FromSandbox))).await;
-        let mut waiting: Vec<_> = (0..=TURNS).map(|_| route.turn(FromSandbox).boxed_local()).collect();
+        let mut waiting: Vec<_> = (0..=OUTPUT_BACKLOG).map(|_| route.turn(FromSandbox).boxed_local()).collect();
         assert!(waiting.iter_mut().all(|turn| turn.now_or_never().is_none()));
         let uploads = || (0..99).filter_map(|_| route.turn(ToSandbox).now_or_never()).collect::<Vec<_>>();
-        assert_eq!(uploads().len(), UPLOADS_BEHIND_OUTPUTS);
+        assert_eq!(uploads().len(), 1);
         waiting.pop();
         assert_eq!(uploads().len(), TURNS);
     }
