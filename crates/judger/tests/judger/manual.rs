@@ -6,7 +6,7 @@ use std::fs;
 use clap::CommandFactory;
 use judge_relay_judger::Options;
 
-use crate::harness::{GoJudge, Rig, Sandbox, TOKEN, by_url, plain, program, sum, with};
+use crate::harness::{GoJudge, Rig, Sandbox, TOKEN, by_url, plain, program, sum, until, with};
 
 const DOCS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
 
@@ -38,8 +38,10 @@ fn every_metric_is_listed() {
     // A job is repeated.
     sandbox.server.hang(true);
     let job = rig.submit(&plain());
+    until(|| rig.status(), |status| status.running == 1);
     let address = sandbox.address;
     drop(sandbox);
+    until(|| rig.get("/metrics").body, |metrics| metrics.contains("repeats_total"));
     let _returned = GoJudge::at(address, Default::default());
     rig.result(job);
 
