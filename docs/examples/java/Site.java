@@ -11,7 +11,10 @@ import java.sql.SQLException;
 import java.util.Objects;
 import java.util.concurrent.Executors;
 
-/** The commands, transactions and HTTP server of the site that docs/examples/java/README.md explains. */
+/**
+ * The commands, transactions and HTTP server of the site that docs/examples/java/README.md
+ * explains.
+ */
 final class Site {
   // A longer body is cut, so its signature does not match.
   private static final int BODY_BYTES_MAX = 1 << 20;
