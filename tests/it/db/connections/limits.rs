@@ -100,7 +100,8 @@ async fn background_work_gives_a_connection_up_for_intake_and_does_not_get_it_ba
         let options = PoolOptions { application_name: "test", size: 2, connect_limit, statement_limit: PATIENCE };
         Pool::divided(&connector, vec![Part::new(&connector, options, kind)], None)
     };
-    let (background, intake) = (pool(PATIENCE, PartKind::Periodic), pool(PATIENCE / 6, PartKind::Reserved));
+    let background = pool(PATIENCE, PartKind::Periodic);
+    let intake = pool(PATIENCE / 6, PartKind::Reserved);
     assert!(background.answers().await && intake.answers().await);
     let late = pool(Duration::from_millis(500), PartKind::Periodic);
     super::until_contains("too many connections", async || late.get().await.err().expect("none is free").to_string())
