@@ -1,7 +1,7 @@
 # docs/operating/cluster.md explains the installation, and docs/reference/configuration.md the variables.
 
 # Built from the Dockerfile and pushed to your registry.
-image: judge-relay:0.9.0
+image: judge-relay:0.10.0
 imagePullPolicy: IfNotPresent
 # Names of Secrets.
 imagePullSecrets: []
@@ -158,7 +158,7 @@ judger:
 # All those nodes need the same machine type, or a time limit means something else on each.
 sandbox:
   # Built from deploy/go-judge.
-  image: judge-relay-sandbox:0.9.0
+  image: judge-relay-sandbox:0.10.0
   # An existing namespace that admits privileged pods; by default the release's.
   namespace: ""
   replicas: 2
