@@ -303,6 +303,12 @@ async fn the_ninth_release_keeps_its_results() {
     assert_rejudges_several_files("format-9").await;
 }
 
+/// `format-10.sql.gz` is a dump of the same course, which version 0.9.0 wrote.
+#[actix::test]
+async fn the_tenth_release_keeps_its_results() {
+    assert_rejudges_several_files("format-10").await;
+}
+
 async fn assert_rejudges_several_files(fixture: &str) {
     let database = assert_keeps_moodle_results(fixture).await;
     let service = start_judging(database, "python").await;
