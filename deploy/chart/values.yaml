@@ -133,7 +133,7 @@ judger:
   replicas: 2
   # By default `image`. With its own, an upgrade of the service does not restart the judger.
   image: ""
-  # Its flags as variables, such as JUDGER_ONLY_LANGUAGES; see docs/operating/judges.md.
+  # Its flags as variables, such as JUDGER_ONLY_LANGUAGES; see `judge-relay judger --help`.
   env: {}
   # The contents of the files that JUDGER_LANGUAGES, JUDGER_TESTLIB and JUDGER_CA_FILE name, by variable.
   files: {}
