@@ -79,12 +79,17 @@ fn anchors(page: &str) -> impl Iterator<Item = String> {
     })
 }
 
+/// Whether the page only leads on from a path that the alerts of an earlier release name.
+fn is_pointer(page: &str) -> bool {
+    page.starts_with("This page has moved to [") && page.lines().count() == 1
+}
+
 #[test]
 fn the_index_and_the_book_list_every_page() {
     let index = text_of("docs/README.md");
     let summary = text_of("book/SUMMARY.md");
     let mut problems = Vec::new();
-    for (path, text) in pages() {
+    for (path, text) in pages().into_iter().filter(|(_, text)| !is_pointer(text)) {
         let from_index = path.strip_prefix("docs/").map_or_else(|| format!("../{path}"), str::to_owned);
         if path != "docs/README.md" && !index.contains(&format!("]({from_index})")) {
             problems.push(format!("docs/README.md has no link to {path}"));
