@@ -79,9 +79,10 @@ fn anchors(page: &str) -> impl Iterator<Item = String> {
     })
 }
 
-/// Whether the page only leads on from a path that the alerts of an earlier release name.
-fn is_pointer(page: &str) -> bool {
-    page.starts_with("This page has moved to [") && page.lines().count() == 1
+/// Whether the file only leads on from a path that an earlier release names. The book leaves it out, so nothing may name it.
+fn is_pointer(file: impl AsRef<Path>) -> bool {
+    let text = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(file));
+    text.is_ok_and(|text| text.starts_with("This page has moved to [") && text.lines().count() == 1)
 }
 
 #[test]
@@ -89,7 +90,7 @@ fn the_index_and_the_book_list_every_page() {
     let index = text_of("docs/README.md");
     let summary = text_of("book/SUMMARY.md");
     let mut problems = Vec::new();
-    for (path, text) in pages().into_iter().filter(|(_, text)| !is_pointer(text)) {
+    for (path, text) in pages().into_iter().filter(|(path, _)| !is_pointer(path)) {
         let from_index = path.strip_prefix("docs/").map_or_else(|| format!("../{path}"), str::to_owned);
         if path != "docs/README.md" && !index.contains(&format!("]({from_index})")) {
             problems.push(format!("docs/README.md has no link to {path}"));
@@ -120,7 +121,7 @@ fn links_work_in_the_book() {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let target = if file.is_empty() { root.join(&path) } else { root.join(&path).with_file_name(file) };
             let has_anchor = || anchors(&text_of(&target.to_string_lossy())).any(|known| known == anchor);
-            if !(is_in_book(&target) && (anchor.is_empty() || has_anchor())) {
+            if is_pointer(&target) || !(is_in_book(&target) && (anchor.is_empty() || has_anchor())) {
                 problems.push(format!("{path}: {link} is no file or heading of the book"));
             }
         }
@@ -136,7 +137,7 @@ fn pages_that_messages_name_exist() {
     for (path, text) in sources(PRODUCT).into_iter().chain(files(PRODUCT, "toml")).chain(deployed) {
         let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"/.-".contains(c));
         let named = words.filter_map(|word| word.trim_end_matches('.').get(word.find("docs/")?..));
-        let missing = named.filter(|page| page.ends_with(".md") && !root.join(page).exists());
+        let missing = named.filter(|page| page.ends_with(".md") && (is_pointer(page) || !root.join(page).exists()));
         problems.extend(missing.map(|page| format!("{path}: there is no {page}")));
     }
     assert_none(&problems);
