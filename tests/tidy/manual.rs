@@ -79,7 +79,8 @@ fn anchors(page: &str) -> impl Iterator<Item = String> {
     })
 }
 
-/// Whether the file only leads on from a path that an earlier release names. The book leaves it out, so nothing may name it.
+/// Whether the file only leads on from a path that an earlier release names.
+/// The book leaves it out, so nothing may name it.
 fn is_pointer(file: impl AsRef<Path>) -> bool {
     let text = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(file));
     text.is_ok_and(|text| text.starts_with("This page has moved to [") && text.lines().count() == 1)
