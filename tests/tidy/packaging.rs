@@ -22,6 +22,9 @@ fn the_image_the_chart_and_the_clients_have_the_version_of_the_binary() {
         ("deploy/chart/Chart.yaml", "\nappVersion: "),
         ("deploy/chart/values.yaml", "judge-relay:"),
         ("deploy/chart/values.yaml", "judge-relay-sandbox:"),
+        ("docs/operating/deployment.md", "judge-relay:"),
+        ("docs/operating/deployment.md", "judge-relay-sandbox:"),
+        ("docs/operating/judges.md", "judge-relay-sandbox:"),
         ("clients/python/pyproject.toml", "\nversion = \""),
         ("clients/typescript/package.json", "\"version\": \""),
     ] {
