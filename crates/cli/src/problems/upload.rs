@@ -47,7 +47,7 @@ pub(super) struct Arguments {
     /// An interactor's source, likewise. With --checker, that judges the file which the interactor writes.
     #[arg(long, value_name = "FILE")]
     interactor: Option<String>,
-    /// How that checker or interactor is called. Default: testlib if it includes testlib.h, else heng.
+    /// How that checker or interactor is called. Default: testlib with testlib.h, cms with the IOI's, else heng.
     #[arg(long, value_parser = one_of::<Convention>(&Convention::ALL.map(Convention::as_str)))]
     convention: Option<Convention>,
     /// Arguments of the ICPC comparison or validator, such as 'float_tolerance 1e-6'.

@@ -42,7 +42,7 @@ pub struct UploadOptions {
     pub checker: Option<String>,
     /// The path of an interactor's source among the uploaded files.
     pub interactor: Option<String>,
-    /// How that checker or interactor is called. Default: `testlib` if it includes testlib.h, else `heng`.
+    /// How that checker or interactor is called. Default: `testlib` with testlib.h, `cms` with the IOI's, else `heng`.
     #[param(inline)]
     pub convention: Option<Convention>,
     /// Arguments of the ICPC comparison or validator, such as `float_tolerance 1e-6`.

@@ -57,7 +57,7 @@ const ERRORS: u64 = 3;
 /// Rows in quarantine are counted up to this.
 const QUARANTINE_COUNTED: i64 = 100;
 
-/// The data from which problems are derived.
+/// The data from which notices are derived.
 #[derive(Clone, Serialize)]
 pub struct Facts {
     /// The database's time when this was read.

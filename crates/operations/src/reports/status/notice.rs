@@ -7,7 +7,7 @@ use super::code::Rule;
 use super::{Harm, NoticeCode, StatusText, Subject};
 use crate::common::phrase::{Argument, Phrase, Text};
 
-/// A problem that an operator should know about.
+/// A fault that an operator should know about.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = Problem)]
 pub struct Notice {
@@ -17,7 +17,7 @@ pub struct Notice {
     pub text: String,
     /// The recommended action.
     pub advice: String,
-    /// Names the kind of problem for programs, such as `data_loss`, `lane_paused` or `redis_full`. It is stable.
+    /// Names the kind of fault for programs, such as `data_loss`, `lane_paused` or `redis_full`. It is stable.
     #[schema(value_type = String)]
     pub code: NoticeCode,
     /// The error of the store; only for the environment's administrator.

@@ -28,7 +28,7 @@ use crate::delivery::health::{self, Health};
 const REDIS_LIMIT: Duration = Duration::from_millis(500);
 /// Nor for a connection of its own to PostgreSQL.
 const SINGLE_LIMIT: Duration = Duration::from_secs(2);
-/// A consumer that is further behind is a problem; the alert has the same threshold.
+/// A consumer that is further behind gets a notice; the alert has the same threshold.
 const LAG_SECONDS_MAX: f64 = 300.0;
 
 /// What is known about the stores. Each source can be unavailable, so each is added separately.
@@ -194,7 +194,7 @@ impl StoreFacts {
         Notice { detail: (!self.hides_details).then(|| parts.join("; ")), ..notice.advising(T::LockAdvice) }
     }
 
-    /// One problem for each cause, with the hosts that report it, and one for each open loss.
+    /// One notice for each cause, with the hosts that report it, and one for each open loss.
     pub fn problems(&self) -> Vec<Notice> {
         let mut causes: BTreeMap<HealthCause, (&StoreFault, BTreeSet<&str>)> = BTreeMap::new();
         for report in &self.reports {
