@@ -30,6 +30,8 @@ const MAY_GROW: &[&str] = &[
     "/results.csv",
     "/results?contest_id=busy",
     "/results?course_id=busy",
+    // A zip of sources begins with such a table. This is the uploaded problem, which has most of the history.
+    "/sources.zip?problem_id=00000000-0000-0000-0000-000000000000",
     // These scans stop at `SCANNED_MAX` rows, which the larger history only just reaches. A verdict has no index, and
     // a course has no stored totals.
     "?verdict=compile_error",
@@ -43,13 +45,14 @@ fn filtered_addresses() -> Vec<String> {
         &["external_id=7", "state=open", "state=parked", "q=7777", "search=old", "verdict=compile_error"];
     const SHORT_IDS: &[&str] = &["q=abcdef012345", "search=abcdef012345"];
     let lists = [SCOPES, OTHERS, SHORT_IDS].concat();
-    let filters: [(&str, &[&str]); 10] = [
+    let filters: [(&str, &[&str]); 11] = [
         ("/v1/submissions", &lists),
         ("/v1/submissions:count", &lists),
         ("/dashboard/submissions", &lists),
         ("/dashboard/submissions", &["course_id=old&format=csv"]),
         ("/v1/results", SCOPES),
         ("/dashboard/results", &["course_id=old"]),
+        ("/v1/admin/sources.zip", &["problem_id=old", "contest_id=old", "course_id=old", "course_id=old&all=true"]),
         ("/dashboard/choices", &["kind=user", "kind=user&q=old"]),
         ("/v1/admin/outbox/rows", &["destination=judge:default"]),
         ("/v1/admin/dead-letters", &["state=resolved"]),
