@@ -220,12 +220,16 @@ impl Runner {
         }
         let time = &CompileTime::new(extra_time);
         let first = self.try_recipe(program, &recipe, sources, Purpose::FirstTry, time).await?;
+        let mut reports = Vec::from_iter(first.report.clone());
         let first = first.for_user("", &recipe, program);
         if first.is_final() {
             return Ok(first);
         }
         let mut first_adapted = None;
         for retry in std::mem::take(&mut recipe.retries) {
+            if retry.only_after.is_some_and(|has_sign| !reports.iter().any(|report| has_sign(&report.message))) {
+                continue;
+            }
             let is_adapted = retry.text.is_some() || !retry.files.is_empty();
             let mut recipe = recipe.clone();
             recipe.can_use_header &= retry.files.is_empty();
@@ -233,6 +237,7 @@ impl Runner {
             recipe.text = retry.text.or(recipe.text);
             recipe.further_files.extend(retry.files);
             let next = self.try_recipe(program, &recipe, sources, Purpose::Retry, time).await?;
+            reports.extend(next.report.clone());
             // The declaration that a retry adds can conflict with a function of the user.
             let blames_judger = next.report.as_ref().is_some_and(|report| report.message.contains(GETS_PATH));
             match next.result {

@@ -17,6 +17,9 @@ const WITHOUT_MACRO: &str = "Note: the source compiles only without ONLINE_JUDGE
 static OPENS_OWN_FILES: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r"[;{}]\s*#ifndef ONLINE_JUDGE\s+(?:(?:std::)?freopen *\([^()\n]*\);\s*)+#endif").ok());
 
+/// Looks for something in a compiler's message.
+pub type Sign = fn(&str) -> bool;
+
 #[derive(Clone)]
 pub struct Retry {
     pub compile: Vec<String>,
@@ -26,11 +29,13 @@ pub struct Retry {
     pub files: BTreeMap<String, String>,
     /// Begins the compiler's message. May be empty.
     pub note: String,
+    /// If set, the try is skipped unless the message of an earlier one has this sign.
+    pub only_after: Option<Sign>,
 }
 
 impl Retry {
     pub fn new(compile: Vec<String>, note: &str) -> Retry {
-        Retry { compile, text: None, files: BTreeMap::new(), note: note.to_owned() }
+        Retry { compile, text: None, files: BTreeMap::new(), note: note.to_owned(), only_after: None }
     }
 
     fn adapted(&self, Adaptation { text, files, note }: &Adaptation) -> Retry {
@@ -39,28 +44,37 @@ impl Retry {
             text: Some(text.clone()),
             files: self.files.clone().into_iter().chain(files.clone()).collect(),
             note: format!("{note}{}", self.note),
+            only_after: self.only_after,
         }
     }
 }
 
 impl Request<'_> {
     /// Only the compiler knows which sources a program needs, so each other choice of them gets all tries too. The
-    /// latest standard comes after all that, so it changes no program that compiles without it.
+    /// latest standard comes after all that and an outdated one last, so they change no program that compiles without
+    /// them.
     pub fn retries(&self) -> Result<Vec<Retry>, String> {
         let layouts = self.other_layouts();
         let others = layouts.iter().map(|layout| Request { layout: Some(layout), ..*self });
         let mut tries = Vec::new();
         let mut latest = Vec::new();
+        let mut outdated = Vec::new();
         for request in [Request { ..*self }].into_iter().chain(others) {
             tries.extend(request.with_adaptation(request.commands()?));
             if let Some(compile) = self.specifics().latest_standard(&request)? {
-                latest.extend(
-                    request.with_adaptation(self.specifics().retries(&request, vec![Retry::new(compile, "")])?),
-                );
+                latest.extend(request.tries_with(compile)?);
+            }
+            if let Some((compile, sign)) = self.specifics().outdated_standard(&request)? {
+                let tries = request.tries_with(compile)?;
+                outdated.extend(tries.into_iter().map(|retry| Retry { only_after: Some(sign), ..retry }));
             }
         }
         // The first one is the recipe's own command.
-        Ok(tries.into_iter().skip(1).chain(latest).collect())
+        Ok(tries.into_iter().skip(1).chain(latest).chain(outdated).collect())
+    }
+
+    fn tries_with(&self, compile: Vec<String>) -> Result<Vec<Retry>, String> {
+        Ok(self.with_adaptation(self.specifics().retries(self, vec![Retry::new(compile, "")])?))
     }
 
     /// The compile command with another value of an option, if the request leaves that option at `usual`.

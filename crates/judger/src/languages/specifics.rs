@@ -3,7 +3,7 @@
 use super::adaptation::{Adaptation, Sources};
 use super::hints::Scanned;
 use super::recipe::{ClassNames, Request};
-use super::retry::Retry;
+use super::retry::{Retry, Sign};
 use super::table::Table;
 use super::{Hint, Recipe, c, java, javascript, python, rust};
 
@@ -41,6 +41,11 @@ pub trait Specifics {
 
     /// The compile command with the language's latest standard, if the request leaves the standard to the judger.
     fn latest_standard(&self, _: &Request<'_>) -> Result<Option<Vec<String>>, String> {
+        Ok(None)
+    }
+
+    /// The same for an outdated standard, with the sign in a compiler's message that makes it worth a try.
+    fn outdated_standard(&self, _: &Request<'_>) -> Result<Option<(Vec<String>, Sign)>, String> {
         Ok(None)
     }
 

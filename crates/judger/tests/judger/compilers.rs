@@ -19,6 +19,7 @@ fn retries_are_few() {
     for (body, kind, compilations, has_note) in [
         (&*format!("{opens_file}\nreturn 0"), "CompileError", 3, false),
         (&format!("{opens_file}\nint concept;"), "Accepted", 2, false),
+        ("bool seen = false; seen++;", "Accepted", 4, false),
         ("#ifdef ONLINE_JUDGE\nmistake\n#endif", "Accepted", 3, true),
     ] {
         let result = rig.expect(&unoptimised("cpp", &format!("int main() {{\n{body}\n}}")), kind);

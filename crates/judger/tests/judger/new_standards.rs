@@ -28,7 +28,25 @@ fn c23_is_tried_unless_a_standard_is_named() {
 }
 
 #[test]
-fn cpp23_is_tried_last() {
+fn cpp14_is_tried_unless_a_standard_is_named() {
+    let rig = Rig::new(Sandbox::Local, "cpp", &[]);
+    let source = |rest| format!("#include <set>\nusing namespace std;\n{rest}");
+    let cases = [("", "")];
+    let global_size = source("int size[3]; int main() { return size[0]; }");
+    rig.expect(&job("cpp", &global_size, &cases), "Accepted");
+    rig.expect(&request(harness::program("cpp", &global_size), &cases), "Accepted");
+    let named = with(job("cpp", &global_size, &cases), "/program/options", json!({"version": "gnu++20"}));
+    rig.expect(&named, "CompileError");
+    for rest in [
+        "struct data {}; set<data *> all; int main() { return all.size(); }",
+        "struct By { bool operator()(int a, int b) { return a > b; } }; int main() { set<int, By>().insert(1); }",
+    ] {
+        rig.expect(&job("cpp", &source(rest), &cases), "Accepted");
+    }
+}
+
+#[test]
+fn cpp23_is_tried_after_the_default() {
     let rig = Rig::new(Sandbox::Local, "cpp", &[]);
     let printing =
         |value| job("cpp", &format!("#include <cstdio>\nint main() {{ printf(\"%d\", {value}); }}"), &[("", "6")]);

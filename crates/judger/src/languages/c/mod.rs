@@ -1,5 +1,6 @@
 //! What is special to C and C++.
 
+mod cpp14;
 pub mod header;
 pub mod main_function;
 
@@ -8,7 +9,7 @@ use judge_relay_judging::tokenizer;
 use super::adaptation::{Adaptation, Sources};
 use super::hints::Scanned;
 use super::recipe::Request;
-use super::retry::Retry;
+use super::retry::{Retry, Sign};
 use super::specifics::Specifics;
 use super::{Hint, Recipe};
 use crate::sandbox::PROGRAM;
@@ -18,6 +19,10 @@ const STANDARD_OPTION: &str = "version";
 const C17: &str = "gnu17";
 /// The default of gcc 15, by the name that older versions know too.
 const C23: &str = "gnu2x";
+const CPP14: &str = "gnu++14";
+/// The long form's default, and its counterpart.
+const STRICT_CPP17: &str = "c++17";
+const STRICT_CPP14: &str = "c++14";
 const CPP20: &str = "gnu++20";
 /// By the name that gcc 11 knows too.
 const CPP23: &str = "gnu++2b";
@@ -80,6 +85,12 @@ impl Specifics for CAndCpp {
 
     fn latest_standard(&self, request: &Request<'_>) -> Result<Option<Vec<String>>, String> {
         request.compile_with(STANDARD_OPTION, CPP20, CPP23)
+    }
+
+    fn outdated_standard(&self, request: &Request<'_>) -> Result<Option<(Vec<String>, Sign)>, String> {
+        let strict = request.compile_with(STANDARD_OPTION, STRICT_CPP17, STRICT_CPP14)?;
+        let compile = request.compile_with(STANDARD_OPTION, CPP20, CPP14)?.or(strict);
+        Ok(compile.map(|compile| (compile, cpp14::may_help as Sign)))
     }
 
     fn adaptation(&self, _: &Request<'_>, sources: &Sources<'_>) -> Option<Adaptation> {
