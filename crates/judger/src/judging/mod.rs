@@ -142,6 +142,11 @@ impl Judging {
         !self.unsuited.is_empty() || self.shortage.is_some()
     }
 
+    /// Whether its next step may run only in one of the sandboxes with the most slots.
+    pub fn needs_most_slots(&self) -> bool {
+        self.conditions.has_most_slots
+    }
+
     /// Of the sandboxes that have the job's languages, those that may run its next step.
     pub fn placement<'a>(&'a self, mut usable: Names<'a>) -> Placement<'a> {
         if !self.unsuited.is_empty() {
@@ -336,6 +341,7 @@ impl Judging {
             self.progress.add_case(&job.spec, case.result, case.explanation);
             self.failures = 0;
             self.conditions.is_alone = false;
+            self.conditions.has_most_slots = false;
             self.shortage.take_if(|shortage| shortage.needs_emptying);
         }
         // Even a job without cases compiles all its programs.
@@ -360,7 +366,7 @@ impl Judging {
             }
         }
         self.conditions = conditions_after(run, &self.repeated, self.conditions);
-        for earlier in self.repeated.iter().filter(|earlier| earlier.step == run.step && !run.confirms(earlier)) {
+        for earlier in self.repeated.iter().filter(|earlier| run.refutes(earlier)) {
             report_unconfirmed(earlier, &self.job.log_ids);
         }
         true

@@ -90,7 +90,8 @@ impl Output {
         }
     }
 
-    /// Whether the step has used up its time, has compiled for unusually long, or will need a whole sandbox.
+    /// Whether the step has used up its time, has compiled for unusually long, has left a manager waiting, or will need
+    /// a whole sandbox.
     pub fn is_slow(&self) -> bool {
         let (end, run) = match self {
             Output::RoomMade | Output::Downloaded(_) | Output::Graded { .. } => return false,
@@ -100,8 +101,9 @@ impl Output {
             Output::Compiled { compilation, run, .. } => (compilation.result.as_ref().err().copied(), run),
             Output::Judged { case, .. } => (case.end, &case.run),
         };
-        let needs_sandbox = matches!(run.symptom, Some(Symptom::Killed { .. } | Symptom::MemoryShare));
-        run.is_time_out || needs_sandbox || matches!(end, Some(End::CpuLimit | End::WallLimit))
+        let is_costly =
+            matches!(run.symptom, Some(Symptom::Killed { .. } | Symptom::MemoryShare | Symptom::EarlyExit { .. }));
+        run.is_time_out || is_costly || matches!(end, Some(End::CpuLimit | End::WallLimit))
     }
 }
 
@@ -161,7 +163,8 @@ impl Task {
         let question = self.question.as_ref().context("the grader has nothing to grade")?;
         let grader = Executable::new(program, Rc::clone(compiled));
         let (grade, symptom) = grader.grade(&self.runner, question, self.conditions.extra_time).await?;
-        Ok(Output::Graded { grade, run: self.with_evidence(symptom).await? })
+        let is_out_of_memory = grade.as_ref().is_err_and(|failure| failure.kind == Kind::SystemMemoryLimitExceed);
+        Ok(Output::Graded { grade, run: Run { is_out_of_memory, ..self.with_evidence(symptom).await? } })
     }
 
     async fn compile(&self, role: Role, data: &TestData) -> Result<Output, StepError> {
@@ -178,7 +181,8 @@ impl Task {
             sources.included.push((path.clone(), content));
         }
         let compilation = self.runner.compile(program, &sources, self.conditions.extra_time).await?;
-        let run = self.with_evidence(compilation.symptom).await?;
+        let is_out_of_memory = matches!(compilation.result, Err(End::MemoryLimit));
+        let run = Run { is_out_of_memory, ..self.with_evidence(compilation.symptom).await? };
         if matches!(compilation.result, Err(End::Exited(_))) && decide(&run, &self.repeated) == Decision::Count {
             self.runner.check_libraries(program, &sources).await?;
         }
@@ -222,6 +226,7 @@ impl Task {
         // The output still exists during the check, so a store that it has filled is still full.
         let mut run = self.with_evidence(outcome.symptom.filter(|_| self.context.can_change_result(kind))).await?;
         run.is_time_out = matches!(kind, Kind::TimeLimitExceeded | Kind::SystemTimeLimitExceed);
+        run.is_out_of_memory = matches!(kind, Kind::MemoryLimitExceeded | Kind::SystemMemoryLimitExceed);
         if outcome.run.end == End::Exited(0) && outcome.symptom.is_none() {
             self.runner.recent_programs.borrow_mut().confirm(&case_run.user.compiled.file);
         }
@@ -277,6 +282,7 @@ impl Task {
             conditions: self.conditions,
             symptom,
             is_time_out: false,
+            is_out_of_memory: false,
             needs_drained_pipes: false,
             evidence: Evidence::default(),
         };
@@ -332,6 +338,27 @@ fn is_not_executable(error: &SandboxError) -> bool {
 mod tests {
     use super::*;
 
+    fn run_of(step: Step, symptom: Option<Symptom>) -> Run {
+        Run {
+            step,
+            sandbox: String::new(),
+            conditions: Conditions::default(),
+            symptom,
+            is_time_out: false,
+            is_out_of_memory: false,
+            needs_drained_pipes: false,
+            evidence: Evidence::default(),
+        }
+    }
+
+    #[test]
+    fn leaving_a_manager_waiting_makes_the_user_slow() {
+        for (symptom, is_slow) in [(None, false), (Some(Symptom::EarlyExit { has_other_processes: false }), true)] {
+            let case = JudgedCase::unexplained(CaseResult::default(), run_of(Step::Case(0), symptom), None);
+            assert_eq!(Output::Judged { index: 0, case: Box::new(case) }.is_slow(), is_slow);
+        }
+    }
+
     #[test]
     fn a_long_compilation_makes_its_user_slow() {
         for (role, cpu_ms, is_slow) in
@@ -339,15 +366,7 @@ mod tests {
         {
             let result = Err(End::Exited(1));
             let compilation = Compilation { result, report: None, symptom: None, hints: Vec::new(), cpu_ms };
-            let run = Run {
-                step: Step::Compile(role),
-                sandbox: String::new(),
-                conditions: Conditions::default(),
-                symptom: None,
-                is_time_out: false,
-                needs_drained_pipes: false,
-                evidence: Evidence::default(),
-            };
+            let run = run_of(Step::Compile(role), None);
             assert_eq!(Output::Compiled { role, compilation, run }.is_slow(), is_slow);
         }
     }

@@ -6,8 +6,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use super::held_cases::HeldCases;
+use crate::sandbox::connections::Connection;
 use crate::sandbox::local::LocalSandbox;
-use crate::sandbox::{Command, End, Outcome, PROGRAM, Pipes, Sandbox, SandboxError};
+use crate::sandbox::{Command, Descriptor, End, Outcome, PROGRAM, Pipes, Sandbox, SandboxError};
 
 /// The room that is left in a [full store](Impairment::FullStore): enough for a small source.
 const ROOM_BYTES: usize = 4096;
@@ -95,9 +96,15 @@ impl Condition {
     }
 
     /// Runs the commands, and changes their outcomes as the impairment would.
-    pub async fn run(&self, sandbox: &LocalSandbox, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
-        let started: Vec<_> = commands.iter().map(|command| self.with_busy_program(command.clone())).collect();
-        let mut outcomes = sandbox.run(&started).await?;
+    pub async fn run(
+        &self,
+        sandbox: &LocalSandbox,
+        commands: &[Command<'_>],
+        connections: &[Connection],
+    ) -> Result<Vec<Outcome>, SandboxError> {
+        let started: Vec<_> =
+            commands.iter().map(|command| holding_pipes(self.with_busy_program(command.clone()))).collect();
+        let mut outcomes = sandbox.run_connected(&started, connections).await?;
         for (command, outcome) in commands.iter().zip(&mut outcomes) {
             let mut line = command.arguments.join(" ");
             if command.pipes == Pipes::Direct {
@@ -152,6 +159,12 @@ impl Condition {
             lasting => lasting,
         }
     }
+}
+
+/// go-judge holds a manager's pipes open until it ends. Here, a shell does.
+fn holding_pipes(command: Command<'_>) -> Command<'_> {
+    let has_pipes = command.descriptors.iter().skip(4).any(|descriptor| matches!(descriptor, Descriptor::Peer));
+    if has_pipes { command.inside_script(r#""$@"; exit"#) } else { command }
 }
 
 fn take_wall_time(outcome: &mut Outcome, wall: Duration) {

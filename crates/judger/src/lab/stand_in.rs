@@ -26,6 +26,7 @@ use super::impairment::Condition;
 pub use super::impairment::Impairment;
 pub use super::ranges::requested_part;
 use crate::network::SMALL_FILE_BYTES;
+use crate::sandbox::connections::{Connection, Endpoint};
 use crate::sandbox::local::{Isolation, LocalSandbox, Toolchains};
 use crate::sandbox::{Command, Descriptor, End, File, Limits, Outcome, Pipes, Sandbox, SandboxError};
 use crate::work_folder::WorkFolder;
@@ -143,7 +144,27 @@ struct State {
 #[serde(default, rename_all = "camelCase")]
 struct Run {
     cmd: Vec<WireCommand>,
-    pipe_mapping: Vec<Value>,
+    pipe_mapping: Vec<WirePipe>,
+}
+
+#[derive(Deserialize)]
+struct WirePipe {
+    r#in: WireEndpoint,
+    out: WireEndpoint,
+    proxy: bool,
+}
+
+#[derive(Deserialize)]
+struct WireEndpoint {
+    index: usize,
+    fd: usize,
+}
+
+impl WirePipe {
+    fn decoded(&self) -> Connection {
+        let [writer, reader] = [&self.r#in, &self.out].map(|end| Endpoint { command: end.index, descriptor: end.fd });
+        Connection { writer, reader, kind: if self.proxy { Pipes::Drained } else { Pipes::Direct } }
+    }
 }
 
 #[derive(Default, Deserialize)]
@@ -245,19 +266,10 @@ impl State {
                 *argument = argument.replace("if=/proc/self/smaps |", "if=/proc/self/smaps | sed /^THP/s/0/1/ |");
             }
         }
-        let has_proxy = pipe_mapping.iter().all(|pipe| pipe["proxy"] == true);
-        let last = cmd.len().saturating_sub(1);
-        let first_pipe = cmd.last().and_then(|command| command.files.iter().position(Option::is_none)).unwrap_or(0);
-        let pipe = |[from, writing]: [usize; 2], [to, reading]: [usize; 2]| json!({"in": {"index": from, "fd": writing}, "out": {"index": to, "fd": reading}, "proxy": has_proxy});
-        let is_peer = |peer: usize| {
-            let reading = first_pipe + 2 * peer;
-            [pipe([peer, 1], [last, reading]), pipe([last, reading + 1], [peer, 0])]
-                .iter()
-                .all(|one| pipe_mapping.contains(one))
-        };
-        ensure!((0..last).all(is_peer), "the stand-in connects each command to the last, by two pipes of one kind");
+        let connections: Vec<Connection> = pipe_mapping.iter().map(WirePipe::decoded).collect();
         let files = self.files.borrow().clone();
-        let pipes = if has_proxy { Pipes::Drained } else { Pipes::Direct };
+        let is_direct = !pipe_mapping.is_empty() && pipe_mapping.iter().all(|pipe| !pipe.proxy);
+        let pipes = if is_direct { Pipes::Direct } else { Pipes::Drained };
         let commands = cmd.iter().map(|command| command.decoded(&files, pipes)).collect::<anyhow::Result<Vec<_>>>()?;
         if self.condition.is(Impairment::SmallWorkingFolder) && commands.iter().any(|one| one.files.len() > 1) {
             let error = json!({"type": "CopyInCopyContent", "message": "no space left on device"});
@@ -266,7 +278,7 @@ impl State {
         if let Some(result) = self.hold(&cmd[0], &commands[0]).await? {
             return Ok(json!([result]));
         }
-        match self.condition.run(&self.sandbox, &commands).await {
+        match self.condition.run(&self.sandbox, &commands, &connections).await {
             Ok(outcomes) => Ok(cmd.iter().zip(outcomes).map(|(command, one)| self.result(command, one)).collect()),
             Err(SandboxError::NotStarted(why)) => {
                 Ok(cmd.iter().map(|_| json!({"status": "Internal Error", "error": why})).collect())

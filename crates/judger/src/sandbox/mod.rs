@@ -1,5 +1,6 @@
 //! What the judger needs of a sandbox: it keeps files and runs commands within limits. It knows no languages or verdicts.
 
+pub mod connections;
 mod cores;
 pub mod go_judge;
 pub mod local;
@@ -256,6 +257,9 @@ pub enum Descriptor<'a> {
     /// These come in pairs: the first reads from another command, and the second writes to it. The last command has a
     /// pair for each of the others, in their order. They have theirs as descriptors 0 and 1.
     Peer,
+    /// To end a peer's input before it exits, the last command closes that pipe and writes a line here. It has one for
+    /// each peer, in their order. Its pipes to those peers may be [`Pipes::Direct`].
+    EndSignal,
 }
 
 /// What happens if one side of a dialogue writes after the other has ended.

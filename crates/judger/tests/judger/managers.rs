@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 
 use crate::cases::run_cases;
-use crate::harness::{Rig, Sandbox, with};
+use crate::harness::{GoJudge, Rig, Sandbox, TOKEN, kinds_of, until, with};
+use crate::sandboxes::until_working;
 use crate::typed::{CPU, SLEEP, SPIN, SPIN_LIMIT_MS, job, jury};
 
 const LANGUAGES: &str = "plaintext,shell";
@@ -30,6 +31,8 @@ fn local() {
             &outcomes,
             &faults_of_the_manager,
             &faults_of_a_process,
+            &closed_pipes,
+            &a_clean_rerun_proves_nothing,
             &most_processes,
             &processes_share_no_file,
             &traffic_stays_secret,
@@ -40,21 +43,41 @@ fn local() {
 
 #[test]
 fn go_judge() {
-    run_cases(&Rig::new(Sandbox::GoJudge, LANGUAGES, &[]), &[&outcomes, &most_processes, &processes_share_no_file]);
+    run_cases(
+        &Rig::new(Sandbox::GoJudge, LANGUAGES, &[]),
+        &[&outcomes, &closed_pipes, &most_processes, &processes_share_no_file],
+    );
 }
 
 /// Each of 32 processes has 64 MiB of one slot, and 128 MiB of both.
 #[test]
 fn a_process_that_exceeds_only_its_share_runs_again_alone() {
     let rig = Rig::new(Sandbox::Local, LANGUAGES, &["--slots", "2"]);
-    let using = |mib: u64, limit_mib: u64| {
-        let fills = format!("[ $1 != 0 ] || dd if=/dev/zero of=/dev/null bs={mib}M count=1 iflag=fullblock");
-        with(managed(32, &format!("{fills}; {ADDS_ONE}"), REPORTS), "/program/limits/memory_bytes", limit_mib << 20)
-    };
     expect(&rig, &using(96, 2048), "Accepted", "got 32");
     expect(&rig, &using(192, 2048), "MemoryLimitExceeded", "in process 0: the program exceeded 128 MiB, its share");
     let result = rig.expect(&using(48, 32), "MemoryLimitExceeded");
     assert_eq!(result["cases"][0]["extraMessage"], "in process 0");
+}
+
+#[test]
+fn a_memory_rerun_waits_for_the_sandbox_with_the_most_slots() {
+    let small = GoJudge::start();
+    let large = GoJudge::start();
+    let sandboxes = format!("{}=1,{}=2", small.url(), large.url());
+    let rig = Rig::start(&["--sandbox", &sandboxes, "--only-languages", LANGUAGES], TOKEN).unwrap();
+    until_working(&rig, 2);
+    large.server.hang(true);
+    until_working(&rig, 1);
+    let job = rig.submit(&using(96, 2048));
+    until(|| (small.server.runs_of("mkfifo"), rig.status().running), |(runs, running)| *runs > 0 && *running == 0);
+    large.server.hang(false);
+    assert_eq!(kinds_of(&rig.result(job)), "Accepted");
+}
+
+/// The first of 32 processes uses this much memory.
+fn using(mib: u64, limit_mib: u64) -> Value {
+    let fills = format!("[ $1 != 0 ] || dd if=/dev/zero of=/dev/null bs={mib}M count=1 iflag=fullblock");
+    with(managed(32, &format!("{fills}; {ADDS_ONE}"), REPORTS), "/program/limits/memory_bytes", limit_mib << 20)
 }
 
 /// One case of 10 points, whose input is what the manager does after the dialogue.
@@ -104,15 +127,49 @@ fn faults_of_a_process(rig: &Rig) {
     expect(rig, &second("exit 1"), "RuntimeError", "in process 1");
     expect(rig, &with(second(SPIN), CPU, 200), "TimeLimitExceeded", "in process 1");
     rig.expect(&with(second(SLEEP), CPU, SPIN_LIMIT_MS), "TimeLimitExceeded");
-    expect(rig, &with(second("exit 0"), CPU, 100), "WrongAnswer", "ended while the manager was waiting");
+    expect(rig, &second("exit 0"), "WrongAnswer", "ended while the manager was waiting");
+    let spins_at_the_end = managed(1, ADDS_ONE, "until read more <&9; do :; done");
+    let spins_at_the_end = with(spins_at_the_end, "/manager/program/program/limits/cpu_ms", 300);
+    expect(rig, &spins_at_the_end, "WrongAnswer", "ended while the manager was waiting");
+    // Finding out doesn't take the program's wall time, which would outlast the test.
+    expect(rig, &with(managed(1, "", REPORTS), CPU, 60_000), "WrongAnswer", "ended while the manager was waiting");
     // Points do not excuse a later failure, but a rejection comes before it.
     let fails_later = format!("{ADDS_ONE}; read more || exit 1");
     rig.expect(&managed(1, &fails_later, REPORTS), "RuntimeError");
     expect(rig, &managed(1, &fails_later, "rule 0 wrong"), "WrongAnswer", "wrong");
 }
 
+fn closed_pipes(rig: &Rig) {
+    let closes = |ending: &str| format!("seq 100000 >&8; exec 8>&-; read value <&9 || {ending}; {REPORTS}");
+    let then = |rest: &str| format!("{ADDS_ONE}; lines=$(wc -l); {rest}");
+    expect(rig, &managed(1, &then("echo $lines"), &closes("exit 1")), "Accepted", "got 100000");
+    // The manager can keep writing to a process that has ended.
+    expect(rig, &managed(1, ADDS_ONE, "seq 500000 >&8 && rule 1 written"), "Accepted", "written");
+    // After the end of its input, a crash doesn't come first, but the limits still apply.
+    expect(rig, &managed(1, &then("exit 1"), &closes("rule 0 silent")), "WrongAnswer", "silent");
+    expect(rig, &managed(1, &then("exit 1"), &closes("exit 1")), "WrongAnswer", "the manager was waiting");
+    rig.expect(&with(managed(1, &then(SPIN), &closes("rule 0 silent")), CPU, 200), "TimeLimitExceeded");
+    rig.expect(&managed(1, &then("exit 1"), "exec 8>&-; sleep 0.3; exit 1"), FAULT);
+
+    // Only the second process is told that its input has ended, and the first one's pipes are never opened.
+    let only_second = r#"echo 1 >"$4"; read value <"$3"; echo $value"#;
+    rig.expect(
+        &with(managed(2, "cat >/dev/null; echo 1", ""), "/manager/program", jury("cms", "shell", only_second)),
+        "Accepted",
+    );
+}
+
+/// The manager fails only in the first run, which it recognizes by the script's argument for the hidden time.
+fn a_clean_rerun_proves_nothing(rig: &Rig) {
+    let fails_once = r#"tr '\0' '\n' </proc/$PPID/cmdline | grep -qx 0 && sleep 0.3 && exit 1; rule 1 fine"#;
+    rig.expect(&managed(1, ADDS_ONE, fails_once), FAULT);
+    rig.expect(&managed(1, ADDS_ONE, &format!("cat <&9; {fails_once}")), FAULT);
+}
+
 fn most_processes(rig: &Rig) {
     expect(rig, &managed(64, ADDS_ONE, REPORTS), "Accepted", "got 64");
+    let inherited = "for n in $(seq 3 7) $(seq 12 30); do [ ! -e /proc/self/fd/$n ] || rule 0 $n; done; rule 1 none";
+    expect(rig, &managed(8, ADDS_ONE, inherited), "Accepted", "none");
 }
 
 fn processes_share_no_file(rig: &Rig) {

@@ -22,6 +22,14 @@ impl<'a> AbleSandboxes<'a> {
         Some(&self.sandboxes.get(sandbox)?.runner)
     }
 
+    /// Keeps the sandboxes with the most slots. One that is down still sets that number, because a smaller one would
+    /// give the job less memory and possibly another verdict.
+    pub fn with_most_slots(&self, job: &AdmittedJob, names: &Names<'a>) -> Names<'a> {
+        let candidates = self.sandboxes.values().filter(|state| state.refusal(job).is_none());
+        let most_slots = candidates.map(|state| state.slots).max();
+        names.iter().copied().filter(|name| self.sandboxes.get(*name).map(|state| state.slots) == most_slots).collect()
+    }
+
     /// With `only`, no other sandbox is looked at.
     pub fn for_job(&mut self, job: &'a AdmittedJob, only: Option<&str>) -> Names<'a> {
         let is_able = |state: &&SandboxState| !state.has_fault() && state.can_judge(job);

@@ -105,7 +105,11 @@ impl OpenJob {
         let can_move = !demand.is_in_step || demand.is_starved;
         let others_matter = can_move && (purpose == Purpose::Plan || self.judging.refuses_sandboxes());
         let own = self.sandbox.as_deref().filter(|_| !others_matter);
-        demand.placement = self.judging.placement(able.for_job(self.job(), own));
+        let mut usable = able.for_job(self.job(), own);
+        if self.judging.needs_most_slots() {
+            usable = able.with_most_slots(self.job(), &usable);
+        }
+        demand.placement = self.judging.placement(usable);
         demand
     }
 

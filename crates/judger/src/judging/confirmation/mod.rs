@@ -32,6 +32,8 @@ pub struct Run {
     pub symptom: Option<Symptom>,
     /// Whether the result of a case is a time-out.
     pub is_time_out: bool,
+    /// Whether its result is an exceeded memory limit.
+    pub is_out_of_memory: bool,
     /// Whether a dialogue over direct pipes has not ended well. The pipes may be the cause, so it has no result.
     pub needs_drained_pipes: bool,
     pub evidence: Evidence,
@@ -43,6 +45,8 @@ pub struct Conditions {
     pub extra_time: ExtraTime,
     /// Whether the other slots of the sandbox are empty, because neighbours may have taken its memory or room.
     pub is_alone: bool,
+    /// Whether the sandbox must be one of those with the most slots, so that processes get their largest memory share.
+    pub has_most_slots: bool,
     pub placement: Placement,
 }
 
@@ -156,7 +160,7 @@ fn check_for(symptom: Symptom, conditions: Conditions) -> Check {
         Symptom::Killed { memory } if conditions.is_alone => Check::Memory(memory),
         // Beside neighbours, a further program would only get them killed too.
         Symptom::Killed { .. } => Check::Room,
-        Symptom::DialogueCpuLimit | Symptom::MemoryShare => Check::Room,
+        Symptom::DialogueCpuLimit | Symptom::MemoryShare | Symptom::EarlyExit { .. } => Check::Room,
         Symptom::Error | Symptom::ShellCode | Symptom::MemoryLimit | Symptom::CutOutput => Check::Languages,
     }
 }
@@ -178,7 +182,10 @@ fn repetition(run: &Run, symptom: Symptom, check: PassedCheck, repeated: &[Run])
         }
         // Each sandbox has its own page cache.
         Symptom::MemoryLimit => alike.iter().all(|earlier| earlier.sandbox != run.sandbox).then_some(same),
-        Symptom::MemoryShare => (!same.is_alone).then_some(Conditions { is_alone: true, ..same }),
+        Symptom::MemoryShare => {
+            (!same.has_most_slots).then_some(Conditions { is_alone: true, has_most_slots: true, ..same })
+        }
+        Symptom::EarlyExit { has_other_processes } => (has_other_processes && alike.is_empty()).then_some(same),
         Symptom::Killed { .. } => (alike.is_empty() || !same.is_alone).then_some(Conditions { is_alone: true, ..same }),
         Symptom::WallLimit { interactor_time } => {
             let given = same.extra_time;
@@ -200,6 +207,13 @@ impl Run {
         self.step == earlier.step && symptoms.is_some_and(|(own, other)| own.is_same_kind(other))
     }
 
+    /// Whether the same step has run again without the earlier failure. A program that exceeds its memory by more than
+    /// before has no symptom, but it hasn't stayed within the limit.
+    pub fn refutes(&self, earlier: &Run) -> bool {
+        let was_memory = matches!(earlier.symptom, Some(Symptom::MemoryLimit | Symptom::MemoryShare));
+        self.step == earlier.step && !self.confirms(earlier) && !(was_memory && self.is_out_of_memory)
+    }
+
     /// Whether the operator should hear of this failure, if its repetition does not confirm it. A program that fails at
     /// random must raise no alert, so that takes more than the program's own behaviour.
     pub fn blames_sandbox(&self) -> bool {
@@ -214,6 +228,7 @@ impl Run {
                 | Symptom::ShellCode
                 | Symptom::MemoryLimit
                 | Symptom::MemoryShare
+                | Symptom::EarlyExit { .. }
                 | Symptom::DialogueCpuLimit,
             )
             | None => false,

@@ -23,6 +23,7 @@ fn failed(case: usize, symptom: Symptom) -> Run {
         conditions: Conditions::default(),
         symptom: Some(symptom),
         is_time_out: symptom.is_same_kind(WALL_LIMIT) || symptom == DialogueCpuLimit,
+        is_out_of_memory: matches!(symptom, MemoryLimit | MemoryShare),
         needs_drained_pipes: false,
         evidence: Evidence { check: Some(PassedCheck { slowdown: 1 }), ..Evidence::default() },
     }
@@ -122,6 +123,8 @@ fn the_second_failure_counts() {
         (DialogueCpuLimit, "repeat count"),
         (KILLED, "alone count"),
         (MemoryShare, "alone count"),
+        (Symptom::EarlyExit { has_other_processes: false }, "count count"),
+        (Symptom::EarlyExit { has_other_processes: true }, "repeat count"),
     ] {
         assert_eq!(decisions(vec![failed(0, symptom); 2]), expected, "{symptom:?}");
         assert_eq!(decisions(vec![impaired(failed(0, symptom)); 2]), expected, "{symptom:?}");
@@ -191,6 +194,23 @@ fn an_impaired_sandbox_earns_more() {
 fn each_sandbox_warms_its_cache() {
     let elsewhere = Run { sandbox: "second".to_owned(), ..failed(0, MemoryLimit) };
     assert_eq!(decisions([failed(0, MemoryLimit), elsewhere.clone(), elsewhere]), "repeat repeat count");
+}
+
+#[test]
+fn a_larger_excess_of_memory_refutes_nothing() {
+    let far_over = Run { symptom: None, ..failed(0, MemoryLimit) };
+    let within = Run { is_out_of_memory: false, ..far_over.clone() };
+    for earlier in [failed(0, MemoryLimit), failed(0, MemoryShare)] {
+        assert!(!far_over.refutes(&earlier) && within.refutes(&earlier), "{earlier:?}");
+    }
+    assert!(far_over.refutes(&failed(0, KILLED)));
+}
+
+#[test]
+fn running_alone_does_not_settle_a_memory_share() {
+    let alone = Conditions { is_alone: true, ..Conditions::default() };
+    let run = Run { conditions: alone, ..failed(0, MemoryShare) };
+    assert_eq!(decide(&run, &[]), Decision::Repeat(Conditions { has_most_slots: true, ..alone }));
 }
 
 #[test]

@@ -18,13 +18,17 @@ use crate::judging::confirmation::Symptom;
 use crate::judging::icpc::ERROR_BYTES;
 use crate::judging::rulings::{self, MESSAGE_BYTES, Ruling};
 use crate::judging::runner::lacks_result;
-use crate::sandbox::Descriptor::{ErrorOutput, Message, Peer, Read};
+use crate::sandbox::Descriptor::{EndSignal, ErrorOutput, Message, Peer, Read};
 use crate::sandbox::{Command, End, File, Outcome, SandboxError};
 
 const NAMED_PIPES: &str = include_str!("named_pipes.bash");
+/// Enough for every event of 64 processes.
+const EVENT_BYTES: usize = 4096;
+/// The script hides the end of each output for at least this long.
+const HIDDEN_END_MIN: Duration = Duration::from_millis(250);
 /// The manager has the case in this file, and on its standard input.
 const INPUT: &str = "input.txt";
-const ENDED_EARLY: &str = "the program ended while the manager was waiting for its reply";
+const ENDED_EARLY: &str = "the program ended while the manager was waiting for its reply, and the manager then failed";
 
 struct Managed<'a> {
     case: &'a CaseRun<'a>,
@@ -36,11 +40,40 @@ struct Managed<'a> {
 /// One run of the manager with all processes.
 struct Ended {
     runs: Vec<Outcome>,
-    /// The indexes of the processes that ended before the manager.
-    ended_first: BTreeSet<usize>,
+    events: Events,
     manager: Outcome,
     /// Of the manager alone.
     ruling: Ruling,
+}
+
+/// What `named_pipes.bash` saw while the manager was running. Processes are named by their index.
+#[derive(Debug, Default, PartialEq)]
+struct Events {
+    ended: BTreeSet<usize>,
+    /// The ended processes whose input was still open, so the manager can't have caused their end.
+    ended_first: BTreeSet<usize>,
+    /// Whether the manager sat idle until it was shown a hidden end.
+    has_waited: bool,
+}
+
+impl Events {
+    fn parse(text: &str) -> Events {
+        let mut events = Events::default();
+        let mut closed = BTreeSet::new();
+        for line in text.lines() {
+            let (event, index) = line.split_once(' ').unwrap_or((line, ""));
+            match (event, index.parse()) {
+                ("closed", Ok(index)) => drop(closed.insert(index)),
+                ("ended", Ok(index)) => {
+                    events.ended.insert(index);
+                    events.ended_first.extend((!closed.contains(&index)).then_some(index));
+                }
+                ("waited", _) => events.has_waited = true,
+                _ => break,
+            }
+        }
+        events
+    }
 }
 
 pub async fn run<'a>(
@@ -50,7 +83,7 @@ pub async fn run<'a>(
 ) -> Result<CaseOutcome, SandboxError> {
     let input = case.upload_input().await?;
     let managed = Managed { case, manager: case.executable(manager), processes, input: &input };
-    let ended = managed.talk(managed.manager_command(false)).await?;
+    let ended = managed.talk(&managed.commands(Duration::ZERO)).await?;
     let mut outcome = managed.judge(ended).await?;
     outcome.hide_output(case.spec);
     Ok(outcome)
@@ -58,37 +91,50 @@ pub async fn run<'a>(
 
 impl Managed<'_> {
     async fn judge(&self, ended: Ended) -> Result<CaseOutcome, SandboxError> {
-        let Ended { mut runs, ended_first, manager, mut ruling } = ended;
-        // A process may fail in any way once the manager has left it. That counts only against points.
-        let gives_points = ruling.kind == Kind::Accepted || ruling.part != Credit::Nothing;
-        let counts =
-            |index: usize, run: &Outcome| gives_points || ended_first.contains(&index) || run.end == End::Exited(0);
-        let counted = || runs.iter().enumerate().filter(|(index, run)| counts(*index, run));
+        let Ended { runs, events, manager, ruling } = &ended;
         // The manager's time lasts far beyond that of the processes, so it is the one that keeps them waiting.
-        let has_hung = is_idle_at_wall_limit(&manager);
-        let failure = counted()
-            .filter(|(_, run)| !has_hung || run.end != End::WallLimit)
-            .find_map(|(index, run)| Some((index, rulings::of_user(self.case.user.program, run)?)));
-        let cpu: Duration = counted().map(|(_, run)| run.cpu).sum();
+        let has_hung = manager.end == End::WallLimit && manager.cpu < manager.wall / 2;
+        let failure_of = |index: usize| {
+            let run = runs.get(index).filter(|run| !has_hung || run.end != End::WallLimit)?;
+            Some((index, rulings::of_user(self.case.user.program, run)?))
+        };
+        // A process may fail in any way once its input has ended. That counts only against points.
+        let counts = |index: &usize| {
+            gives_points(ruling) || events.ended_first.contains(index) || runs[*index].end == End::Exited(0)
+        };
+        let mut failure = (0..runs.len()).filter(counts).find_map(failure_of);
+        let cpu: Duration = (0..runs.len()).filter(counts).map(|index| runs[index].cpu).sum();
+        let mut symptom = rulings::symptom_of_jury(self.manager.program, manager).filter(|_| !gives_points(ruling));
+        let mut own_ruling = None;
+
+        if failure.is_none() && cpu > runs[0].limits.cpu {
+            symptom = None;
+            own_ruling = Some(Ruling::new(Kind::TimeLimitExceeded, "the processes together exceeded the time limit"));
+        } else if failure.is_none() {
+            let has_failed = rulings::is_judge_failure(ruling.kind);
+            let has_left_early = has_failed && !has_hung && self.was_manager_waiting(&ended).await?;
+            if has_left_early {
+                symptom = Some(Symptom::EarlyExit { has_other_processes: self.processes > 1 });
+                own_ruling = Some(Ruling::new(Kind::WrongAnswer, ENDED_EARLY));
+            }
+            // The manager isn't at fault, so a process that read its whole input is still held to its limits.
+            if has_left_early || !has_failed {
+                for (index, late) in events.ended.iter().copied().filter_map(failure_of) {
+                    symptom = Symptom::stronger(Symptom::of_end(&runs[index]), symptom);
+                    failure = failure.or((late.kind != Kind::RuntimeError).then_some((index, late)));
+                }
+            }
+        }
+
+        let Ended { mut runs, manager, ruling, .. } = ended;
+        let mut ruling = own_ruling.unwrap_or(ruling);
         let memory = runs.iter().map(|run| run.memory).sum();
         let mut run = runs.swap_remove(failure.as_ref().map_or(0, |(index, _)| *index));
-        let mut symptom = rulings::symptom_of_jury(self.manager.program, &manager).filter(|_| !gives_points);
         if let Some((index, failure)) = failure {
             symptom = waited_for_jury(&run, &manager).or(Symptom::of_end(&run));
             ruling = self.for_process(index, &run, failure, &mut symptom);
-        } else if cpu > run.limits.cpu {
-            symptom = None;
-            ruling = Ruling::new(Kind::TimeLimitExceeded, "the processes together exceeded the time limit");
-        } else if rulings::is_judge_failure(ruling.kind)
-            && !has_hung
-            && !ended_first.is_empty()
-            && self.fails_by_early_end(&manager).await?
-        {
-            // A stalled host could have kept the manager from failing again.
-            symptom = Some(Symptom::WallLimit { interactor_time: Duration::ZERO });
-            ruling = Ruling::new(Kind::WrongAnswer, ENDED_EARLY);
         }
-        run.cpu = cpu;
+        run.cpu = run.cpu.max(cpu);
         run.memory = memory;
         Ok(CaseOutcome { run, output: None, ruling, symptom })
     }
@@ -96,10 +142,9 @@ impl Managed<'_> {
     /// Names the process that has failed, and its share of the memory if that is what it has exceeded.
     fn for_process(&self, index: usize, run: &Outcome, mut failure: Ruling, symptom: &mut Option<Symptom>) -> Ruling {
         let share = run.limits.memory;
-        let limit = self.own_command().limits.memory;
-        if run.end == End::MemoryLimit && share < limit {
+        if run.end == End::MemoryLimit && share < self.own_command().limits.memory {
             failure.message = format!("the program exceeded {} MiB, its share of the sandbox's memory", share / MIB);
-            if share < memory_of_process(limit, self.processes, self.case.runner.slots) {
+            if !self.case.conditions.has_most_slots {
                 *symptom = Some(Symptom::MemoryShare);
             }
         }
@@ -110,24 +155,47 @@ impl Managed<'_> {
         failure
     }
 
-    /// Many a manager fails if a process exits in mid-dialogue, as it would at a fault of its own. So the case runs again
-    /// with outputs that never end. The manager is to blame if it fails even then.
-    async fn fails_by_early_end(&self, first: &Outcome) -> Result<bool, SandboxError> {
-        let mut manager = self.manager_command(true);
-        manager.limits.wall = self.process_command(0).limits.wall + 2 * first.wall.min(manager.limits.cpu);
-        let again = self.talk(manager).await?;
-        Ok(is_idle_at_wall_limit(&again.manager) || !rulings::is_judge_failure(again.ruling.kind))
+    /// Many managers fail when a process exits without replying, just as they would for a bug of their own. To tell the
+    /// two apart, the case is rerun, and the end of each output is hidden until well after the time of the failure. A
+    /// manager with a bug fails before then or not at all. One that needs a reply sits idle, and then gives no points.
+    async fn was_manager_waiting(&self, first: &Ended) -> Result<bool, SandboxError> {
+        if first.events.ended.is_empty() {
+            return Ok(false);
+        }
+        // A manager that spins at the end of an output would otherwise use up its long time limit again.
+        let has_spun = first.manager.end == End::CpuLimit;
+        let processes_time = first.runs.iter().map(|run| run.wall).max().unwrap_or_default();
+        let time = if has_spun { processes_time + self.start_time() + HIDDEN_END_MIN } else { first.manager.wall };
+        let mut commands = self.commands(2 * time);
+        if let Some(manager) = commands.last_mut().filter(|_| has_spun) {
+            manager.limits.cpu = manager.limits.cpu.min(time);
+        }
+        let again = self.talk(&commands).await?;
+        Ok(again.events.has_waited && !gives_points(&again.ruling))
     }
 
-    async fn talk(&self, manager: Command<'_>) -> Result<Ended, SandboxError> {
-        let mut commands: Vec<Command<'_>> = (0..self.processes).map(|index| self.process_command(index)).collect();
-        commands.push(manager);
-        let mut runs = self.case.runner.run_all(&commands).await?;
+    async fn talk(&self, commands: &[Command<'_>]) -> Result<Ended, SandboxError> {
+        let mut runs = self.case.runner.run_all(commands).await?;
         let mut manager = runs.pop().ok_or_else(lacks_result)?;
-        let notes = manager.messages.pop().unwrap_or_default();
-        let ended_first = notes.lines().map_while(|line| line.parse().ok()).collect();
+        let events = Events::parse(&manager.messages.pop().unwrap_or_default());
         let ruling = self.case.ruling_of(&self.manager, &mut manager).await?;
-        Ok(Ended { runs, ended_first, manager, ruling })
+        Ok(Ended { runs, events, manager, ruling })
+    }
+
+    /// The processes and then the manager, which doesn't see the end of any output until `hidden_time` has passed.
+    fn commands(&self, hidden_time: Duration) -> Vec<Command<'_>> {
+        let mut commands: Vec<Command<'_>> = (0..self.processes).map(|index| self.process_command(index)).collect();
+        commands.push(self.manager_command(hidden_time));
+        if !hidden_time.is_zero() {
+            for command in &mut commands {
+                command.limits.wall += hidden_time + self.processes * HIDDEN_END_MIN;
+            }
+        }
+        commands
+    }
+
+    fn start_time(&self) -> Duration {
+        Duration::from_millis(u64::from(self.processes * PROCESS_START_MS))
     }
 
     /// The program's command as if it had the sandbox to itself.
@@ -141,21 +209,22 @@ impl Managed<'_> {
             let slots = if self.case.conditions.is_alone { self.case.runner.slots } else { 1 };
             command.arguments.push(index.to_string());
             command.limits.memory = memory_of_process(command.limits.memory, self.processes, slots);
-            command.limits.wall += Duration::from_millis(u64::from(self.processes * PROCESS_START_MS));
+            command.limits.wall += self.start_time();
         }
         command
     }
 
-    fn manager_command(&self, hides_ends: bool) -> Command<'_> {
+    fn manager_command(&self, hidden_time: Duration) -> Command<'_> {
         let mut descriptors =
-            vec![Read(self.input), Message(MESSAGE_BYTES), Message(ERROR_BYTES), Message(MESSAGE_BYTES)];
+            vec![Read(self.input), Message(MESSAGE_BYTES), Message(ERROR_BYTES), Message(EVENT_BYTES)];
         descriptors.extend((0..2 * self.processes).map(|_| Peer));
+        descriptors.extend((0..self.processes).map(|_| EndSignal));
         let mut command = self.manager.command(descriptors, self.case.conditions.extra_time);
         command.files.push((INPUT, self.input));
         // If all wait for each other, the processes' time must end first.
         command.limits.wall += self.process_command(0).limits.wall;
         let script =
-            ["bash", "-c", NAMED_PIPES, "bash", &self.processes.to_string(), &u8::from(hides_ends).to_string()];
+            ["bash", "-c", NAMED_PIPES, "bash", &self.processes.to_string(), &hidden_time.as_secs_f32().to_string()];
         command.arguments.splice(..0, script.map(str::to_owned));
         Command { may_use_signals: true, shares_core: true, ..command }
     }
@@ -166,13 +235,20 @@ fn memory_of_process(limit: u64, processes: u32, slots: usize) -> u64 {
     limit.min(slots as u64 * u64::from(SLOT_MEMORY_MIB) * MIB / u64::from(processes))
 }
 
-fn is_idle_at_wall_limit(outcome: &Outcome) -> bool {
-    outcome.end == End::WallLimit && outcome.cpu < outcome.wall / 2
+fn gives_points(ruling: &Ruling) -> bool {
+    ruling.kind == Kind::Accepted || ruling.part != Credit::Nothing
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_events_before_the_managers_exit_count() {
+        let events = Events::parse("ended 2\nclosed 2\nclosed 1\nended 1\nexited\nended 0\nwaited\n");
+        assert_eq!(events, Events { ended: [1, 2].into(), ended_first: [2].into(), has_waited: false });
+        assert!(Events::parse("ended 0\nwaited\nexited\n").has_waited);
+    }
 
     #[test]
     fn a_process_gets_its_limit_or_its_share() {

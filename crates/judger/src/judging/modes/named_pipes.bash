@@ -1,27 +1,77 @@
-# Runs a manager with two named pipes for each process, and copies between those and the descriptors from 4 on.
-# In go-judge, a command cannot open its descriptors by a path.
+# Runs a manager with two named pipes for each process, and copies between those and the inherited descriptors. In
+# go-judge, a command can't open its descriptors by a path.
 #
-# Arguments: the number of processes, 1 to hide the end of their outputs from the manager, and the manager's command.
+# Arguments: the number of processes, the seconds for which to hide the end of their outputs (0 to pass it on
+# immediately), and the manager's command.
 #
-# Descriptor 3 gets the index of each process whose output has ended, before the manager can notice that, and then the
-# word "manager". No process sees the end of its input before this script exits, so a process that is listed before
-# that word has not ended because the manager has.
+# Descriptors from 4 on: a pair for each process (from it and to it), and then an end signal for each process.
+#
+# Descriptor 3 gets a line for each event, always before the other side can notice that event:
+#   ended INDEX    the output of a process has ended
+#   closed INDEX   the manager has closed the input of a process
+#   waited         the manager was idle when a hidden end was passed on
+#   exited         the manager has ended
 count=$1
-hides_ends=$2
+hidden_seconds=$2
 shift 2
+
+close_descriptor() {
+    local descriptor=$1
+    exec {descriptor}>&-
+}
+
+send() {
+    local index=$1 later
+    # A process sees the end of its input only when every copy of that pipe is closed.
+    for ((later = index + 1; later < count; later++)); do close_descriptor $((5 + 2 * later)); done
+    exec <"to-$index"
+    # The manager must be able to keep writing after the process has ended.
+    cat >&$((5 + 2 * index)) || cat >/dev/null
+    echo "closed $index" >&3
+    echo >&$((4 + 2 * count + index))
+}
+
+receive() {
+    local index=$1
+    cat <&$((4 + 2 * index)) || return
+    echo "ended $index" >&3
+    [ "$hidden_seconds" != 0 ] || return
+    while :; do
+        sleep 0.25 || return
+        kill -0 "$timer" || grep -q '^State:.[RDZ]' /proc/"$manager"/task/*/status || break
+    done
+    echo waited >&3
+}
+
+# With 64 processes, the manager needs half of go-judge's 256 descriptors for its own ends of the pipes.
+run_manager() {
+    for ((descriptor = 3; descriptor < 4 + 3 * count; descriptor++)); do close_descriptor $descriptor; done
+    exec "$@"
+}
+
 paths=()
 for ((index = 0; index < count; index++)); do paths+=("from-$index" "to-$index"); done
 mkfifo "${paths[@]}" || exit 126
+
 senders=()
 for ((index = 0; index < count; index++)); do
-    { cat && echo $index >&3 && ((hides_ends)) && exec sleep infinity; } 2>/dev/null <&$((4 + 2 * index)) >"from-$index" &
-    cat 2>/dev/null >&$((5 + 2 * index)) <"to-$index" &
+    send $index 2>/dev/null &
     senders+=($!)
+    close_descriptor $((5 + 2 * index))
+done
+if [ "$hidden_seconds" != 0 ]; then
+    sleep "$hidden_seconds" &
+    timer=$!
+fi
+run_manager "$@" "${paths[@]}" <&0 &
+manager=$!
+for ((index = 0; index < count; index++)); do
+    receive $index 2>/dev/null >"from-$index" &
 done
 
-"$@" "${paths[@]}" 3>&-
+wait $manager
 code=$?
-echo manager >&3
+echo exited >&3
 
 # The manager's last messages must still arrive. A sender whose pipe it never opened waits until somebody does.
 while :; do

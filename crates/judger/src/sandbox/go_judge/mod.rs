@@ -1,6 +1,7 @@
 //! The client of one go-judge server.
 
 mod files;
+mod gates;
 mod http;
 mod long_errors;
 mod placement;
@@ -161,11 +162,17 @@ impl GoJudge {
     async fn post_run_on(&self, core: Option<usize>, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
         let kept_files = commands.iter().filter_map(|command| command.kept_file);
         locked(&self.files).output_names.extend(kept_files.map(str::to_owned));
-        let body = wire::request(commands, core).to_string();
+        let (with_gates, connections) = gates::add_to(commands);
+        let body = wire::request(&with_gates, &connections, core).to_string();
         let limit = commands.iter().map(|command| command.limits.wall).max().unwrap_or_default() + SLOW;
         let (answer, ()) = tokio::join!(self.call(Method::POST, "/run", Some(body), limit), self.delete_released());
         let results: Vec<wire::RunResult> = parsed(&answer?)?;
-        commands.iter().zip(results).map(|(command, result)| result.outcome(command, |id| self.hold(id))).collect()
+        let outcomes =
+            with_gates.iter().zip(results).map(|(command, result)| result.outcome(command, |id| self.hold(id)));
+        let mut outcomes: Vec<Outcome> = outcomes.collect::<Result<_, _>>()?;
+        outcomes.iter().skip(commands.len()).try_for_each(gates::check)?;
+        outcomes.truncate(commands.len());
+        Ok(outcomes)
     }
 
     fn hold(&self, id: String) -> File {

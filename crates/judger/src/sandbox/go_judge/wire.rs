@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use crate::sandbox::connections::{Connection, Endpoint};
 use crate::sandbox::{
     Command, Descriptor, End, ErrorOutput, File, LOG_PART_BYTES, Outcome, PATH, Pipes, SIGXFSZ, SandboxError,
 };
@@ -118,18 +119,14 @@ fn collector(descriptor: usize) -> String {
 }
 
 /// The body of `POST /run`.
-pub fn request(commands: &[Command<'_>], core: Option<usize>) -> Value {
+pub fn request(commands: &[Command<'_>], connections: &[Connection], core: Option<usize>) -> Value {
     // Only the proxy can drain a pipe. A wrapper that read on would keep the other side from getting the end of its
     // input, because go-judge holds a command's output open until the command ends.
-    let pipe = |[from, writing]: [usize; 2], [to, reading]: [usize; 2]| {
-        let has_proxy = commands[to].pipes == Pipes::Drained;
-        json!({"in": {"index": from, "fd": writing}, "out": {"index": to, "fd": reading}, "proxy": has_proxy})
+    let pipe = |Connection { writer, reader, kind }: &Connection| {
+        let end = |end: &Endpoint| json!({"index": end.command, "fd": end.descriptor});
+        json!({"in": end(writer), "out": end(reader), "proxy": *kind == Pipes::Drained})
     };
-    let last = commands.len().saturating_sub(1);
-    let mut pipes = Vec::new();
-    for (peer, [reading, writing]) in commands.last().map(Command::peers).unwrap_or_default().into_iter().enumerate() {
-        pipes.extend([pipe([peer, 1], [last, reading]), pipe([last, writing], [peer, 0])]);
-    }
+    let pipes: Vec<Value> = connections.iter().map(pipe).collect();
     let encoded: Vec<Value> = commands.iter().map(|command| encoded(command, core)).collect();
     json!({"cmd": encoded, "pipeMapping": pipes})
 }
@@ -151,7 +148,7 @@ fn encoded(command: &Command<'_>, core: Option<usize>) -> Value {
         }
         Descriptor::Log => json!({"name": collector(number), "max": 2 * LOG_PART_BYTES, "pipe": true}),
         Descriptor::Discard => json!({"name": collector(number), "max": 0, "pipe": true}),
-        Descriptor::Peer => Value::Null,
+        Descriptor::Peer | Descriptor::EndSignal => Value::Null,
     });
     let mut descriptors: Vec<Value> = encoded.collect();
     let mut copies: HashMap<String, Value> =

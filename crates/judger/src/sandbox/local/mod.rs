@@ -46,6 +46,7 @@ pub use toolchains::{Probe, Toolchains};
 use user::User;
 use uuid::Uuid;
 
+use super::connections::{self, Connection};
 use super::cores::Cores;
 use super::{Beginning, Command, Descriptor, End, File, LOG_PART_BYTES, Outcome, SIGXFSZ, Sandbox, SandboxError};
 use crate::content::{Content, beginning_of, read_file};
@@ -109,19 +110,28 @@ impl Sandbox for LocalSandbox {
     }
 
     async fn run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
+        self.run_connected(commands, &connections::between_peers(commands)).await
+    }
+}
+
+impl LocalSandbox {
+    /// Runs commands with any pipes between them.
+    pub(crate) async fn run_connected(
+        &self,
+        commands: &[Command<'_>],
+        connections: &[Connection],
+    ) -> Result<Vec<Outcome>, SandboxError> {
         let outcomes = async {
             match commands {
                 [only] => Ok(vec![self.finish(only, self.start(only, Request::default())?).await?]),
-                _ => self.run_together(commands).await,
+                _ => self.run_together(commands, connections).await,
             }
         };
         let limit = commands.iter().map(|command| command.limits.wall).max().unwrap_or_default() + REPORT_LIMIT;
         let silent = |_| SandboxError::Failed(format!("the sandbox's watcher has not ended after {limit:?}"));
         tokio::time::timeout(limit, outcomes).await.map_err(silent)?
     }
-}
 
-impl LocalSandbox {
     fn path(&self, file: &File) -> PathBuf {
         self.folder.join(&file.id)
     }
@@ -191,6 +201,8 @@ impl LocalSandbox {
             let name = number.to_string();
             match descriptor {
                 Descriptor::Empty | Descriptor::Discard | Descriptor::Peer => {}
+                // Closing the pipe is enough here.
+                Descriptor::EndSignal => request.pass(&name, fs::File::options().write(true).open("/dev/null")?),
                 Descriptor::Read(file) => fs::hard_link(self.path(file), running.folder.join(INPUT_FOLDER).join(name))?,
                 Descriptor::Output | Descriptor::Message(_) | Descriptor::Log | Descriptor::ErrorOutput(_) => {
                     let file = fs::File::create_new(running.folder.join(&name))?;

@@ -81,6 +81,16 @@ static void pass_on_closed_output(void) {
     request.descriptors[1] = -1;
 }
 
+/* A manager has its pipes after the standard streams. Without the watcher's copies, closing one takes effect. */
+static void close_additional_pipes(void) {
+    for (int index = STDERR_FILENO + 1; index < request.descriptor_count; index++) {
+        struct stat found;
+        if (fstat(request.descriptors[index], &found) || !S_ISFIFO(found.st_mode)) continue;
+        close(request.descriptors[index]);
+        request.descriptors[index] = -1;
+    }
+}
+
 /* Also waits for orphans, which would otherwise count as processes. */
 static int has_command_ended(void) {
     int status;
@@ -174,6 +184,7 @@ static int run_command(const sigset_t *awaited) {
     run = (struct run){.began_ms = now_ms()};
 
     run.command = start();
+    close_additional_pipes();
     const char *limit = watch(awaited);
     number took_ms = now_ms() - run.began_ms;
     int has_left_process = end_descendants(run.command);

@@ -16,8 +16,8 @@ static struct {
     char **command;
 } options;
 
-/* A manager has four descriptors, and two for each of 64 processes. */
-enum { DESCRIPTORS_MAX = 132 };
+/* A manager has four descriptors, and three for each of 64 processes. */
+enum { DESCRIPTORS_MAX = 196 };
 /* The watcher's own descriptors begin here, so that the command's can be set without closing one. */
 enum { FIRST_OWN_DESCRIPTOR = DESCRIPTORS_MAX };
 
