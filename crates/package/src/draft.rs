@@ -29,6 +29,7 @@ pub struct Draft {
     /// In seconds.
     pub time: Option<Stated>,
     pub time_rule: Option<TimeRule>,
+    pub is_icpc_2025: bool,
     /// As in the option of this name.
     pub time_factors: Option<String>,
     /// In MiB, as is the output.
@@ -176,6 +177,7 @@ impl Draft {
             online_judge: !self.omits_online_judge,
             is_time_limit_guessed: options.time_limit_ms.is_none() && self.time.is_none(),
             time_rule: self.time_rule,
+            is_icpc_2025: self.is_icpc_2025,
             include_in_runs: !self.included.is_empty() && options.include_in_runs.unwrap_or(self.include_in_runs),
             has_full_feedback: !self.included.is_empty() && self.has_full_feedback,
             jury_files: Vec::new(),

@@ -201,7 +201,10 @@ fn after_interactor(
 ) -> Result<Option<AfterInteractor>, Error> {
     let after = match (after, convention) {
         (After::Checker(_), Convention::Icpc) => {
-            refuse!("an interactor with the convention icpc writes no file for a checker; leave out the checker")
+            refuse!(
+                "an interactor with the convention icpc writes no file for a checker; move the checker's tests into \
+                 the interactor"
+            )
         }
         (After::Checker(jury), _) => {
             Some(AfterInteractor::Checker(jury.read(tree, Vec::new(), context, signs, spool, warnings)?))

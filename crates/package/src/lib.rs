@@ -108,9 +108,11 @@ macro_rules! refuse {
 }
 pub(crate) use refuse;
 
+/// Never advise removing the feature: the rest of the package would upload and silently judge by other rules.
 fn unsupported(place: &str, feature: &str) -> Error {
     Error::Refused(format!(
-        "{place} asks for {feature}, which judge-relay does not support; remove it if the problem works without"
+        "{place} asks for {feature}, which judge-relay doesn't support. Simply removing it can let wrong \
+         programs pass or make correct ones fail, so rework the problem first"
     ))
 }
 
@@ -165,6 +167,9 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
         solutions::read(tree, &draft.solutions, !groups.is_empty(), context, &mut spool)?;
     let keeps_bytes = options.keep_bytes.unwrap_or(draft.is_download);
     let included = included::read(tree, &draft, keeps_bytes, &mut spool, &mut warnings)?;
+    if rules.judging.processes().is_some() {
+        included::pipe_arguments::check(tree, &draft.included)?;
+    }
     let data = flat_zip::write(tree, &draft.cases, keeps_bytes, bounds, &mut spool, &mut warnings)?;
     warnings.extend(judging::warning_of_decimals(tree, &draft, &rules.judging));
     limits.output_mib = draft.output_for(limits.output_mib, data.largest_answer, options, &mut warnings);

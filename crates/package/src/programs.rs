@@ -57,11 +57,13 @@ pub struct Source {
     pub path: String,
     /// For a downloaded version: the program as it was stored. Its file is then taken as it is.
     pub stored: Option<Program>,
+    /// Preprocessor lines that go in front of a C or C++ source.
+    pub macros: String,
 }
 
 impl Source {
     pub fn at(path: impl Into<String>) -> Source {
-        Source { path: path.into(), stored: None }
+        Source { path: path.into(), stored: None, macros: String::new() }
     }
 
     pub fn restore(&self, tree: &Tree, spool: &mut Spool) -> Result<Option<Program>, Error> {
@@ -140,7 +142,7 @@ pub fn jury_program(
         );
     };
     let source = if matches!(language, "c" | "cpp") {
-        as_stored(paster.paste(&found)?, context)
+        as_stored(source.macros.clone() + &paster.paste(&found)?, context)
     } else {
         paster.read(&found, language)?
     };

@@ -26,6 +26,9 @@ pub struct Details {
     pub is_time_limit_guessed: bool,
     /// How the package's format derives a time limit, if it does.
     pub time_rule: Option<TimeRule>,
+    /// Whether it came from an ICPC package in the 2025-09 format. Earlier releases didn't record this.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_icpc_2025: bool,
     /// Whether runs get the included files, which they can print.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub include_in_runs: bool,
@@ -43,6 +46,11 @@ pub struct Details {
 }
 
 impl Details {
+    /// Only ICPC packages have a time rule.
+    pub fn is_legacy_icpc(&self) -> bool {
+        self.time_rule.is_some() && !self.is_icpc_2025
+    }
+
     /// Whether submitters may see the data of the case with this index.
     pub fn is_public(&self, case: usize) -> bool {
         self.is_open || self.samples.contains(&case)

@@ -179,6 +179,7 @@ impl Facts {
             include_in_runs,
             has_full_feedback,
             has_samples_first: _,
+            is_icpc_2025: _,
             jury_files: _,
             samples: _,
             shown_answers: _,

@@ -58,13 +58,11 @@ impl Support {
             Feature::Testlib => "give either the option checker or the option interactor, with convention=heng",
             Feature::Scores => "drop the points with the option points=none",
             Feature::CheckerPoints => "use a checker that gives no points",
-            Feature::IncludedFiles => "remove the included files",
-            Feature::Jars => "remove the jars",
             Feature::Languages => "allow any language with the option languages=all",
             Feature::Cms => "take the files as plain pairs with the option layout=pairs",
             Feature::Graders => "give flat groups with the option points",
             Feature::CaseArguments => "give the same arguments to all cases with the option arguments",
-            Feature::Managers | Feature::Passes => "leave this problem out",
+            Feature::IncludedFiles | Feature::Jars | Feature::Managers | Feature::Passes => "leave this problem out",
             Feature::Jobs | Feature::FurtherFiles | Feature::NamedFiles => {
                 "remove the names of files from the settings"
             }

@@ -1,6 +1,7 @@
 //! The files beside a submission: which of them a language gets, and their content.
 
 pub mod drivers;
+pub mod pipe_arguments;
 mod submission_name;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -92,7 +93,9 @@ pub fn leave_out(unusable: &[&str], included: &ByLanguage, warnings: &mut Vec<St
     }
     let names = some_of(unusable.iter().copied());
     if included.values().all(|files| files.driver.is_none()) {
-        refuse!("included sources work only in C, C++, Java, Python and JavaScript; remove those for {names}");
+        refuse!(
+            "included sources work only in C, C++, Java, Python and JavaScript; port those for {names} to one of these languages"
+        );
     }
     warnings.push(format!("drivers work only in C, C++, Java, Python and JavaScript, so these are left out: {names}"));
     Ok(())

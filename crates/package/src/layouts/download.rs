@@ -93,6 +93,7 @@ pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
         defaults: Defaults { policy: definition.policy, ..Defaults::default() },
         time: limit("time_ms, once converted,", f64::from(limits.time_ms) / 1e3).filter(|_| !is_guess),
         time_rule: details.time_rule,
+        is_icpc_2025: details.is_icpc_2025,
         time_factors: Some(definition.time_percent.iter().map(factor).collect()),
         memory: limit("memory_mib", limits.memory_mib.into()),
         output: limit("output_mib", limits.output_mib.into()),
@@ -153,6 +154,9 @@ fn check(definition: &Definition) -> Result<(), Error> {
     languages::check_names(definition.included.keys().map(String::as_str))?;
     if definition.cases.iter().any(|name| name.len() > NAME_BYTES_MAX || name.contains(char::is_control)) {
         refuse!("{SETTINGS}: the name of a case may have {NAME_BYTES_MAX} bytes, and no control character");
+    }
+    if definition.judging.processes().is_some() && definition.after_interactor.is_some() {
+        return Err(super::cms::checker_beside_manager(&format!("{SETTINGS}: after_interactor")));
     }
     let grouped: BTreeSet<&usize> = definition.groups.iter().flat_map(|group| &group.cases).collect();
     if let Some(index) = (0..definition.cases.len()).find(|index| !grouped.is_empty() && !grouped.contains(index)) {
@@ -224,5 +228,5 @@ fn candidate(index: usize, solution: &Solution) -> Candidate {
 
 fn source(stem: &str, program: &Program) -> Source {
     let extension = extension_of(&program.language);
-    Source { path: format!("{stem}.{extension}"), stored: Some(program.clone()) }
+    Source { stored: Some(program.clone()), ..Source::at(format!("{stem}.{extension}")) }
 }

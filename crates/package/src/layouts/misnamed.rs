@@ -51,7 +51,7 @@ const FOLDERS: [(Layout, &str); 4] = [
     (Layout::Icpc, "output_validator output_validators include submissions graders"),
     (Layout::Cms, "check cor gen sol submissions"),
     (Layout::Hydro, "submissions"),
-    (Layout::Ioi, "checker graders solutions subtasks tests"),
+    (Layout::Ioi, "checker grader graders solution solutions subtasks tests"),
 ];
 
 /// A file whose name differs from that of settings only in ways that leave no doubt.

@@ -92,8 +92,8 @@ pub fn cases(all: &Tree, folder: &str, layout: Layout, draft: &Draft) -> Option<
         // The draft has only one of the cases that several groups repeat.
         let is_of_icpc =
             layout == Layout::Icpc && (path.starts_with("data/sample/") || path.starts_with("data/secret/"));
-        // Its reader names the cases that it leaves out.
-        let is_of_ioi = layout == Layout::Ioi && path.starts_with("tests/");
+        // Its reader names the cases that it leaves out of `tests/`. The other folders only hold copies.
+        let is_of_ioi = layout == Layout::Ioi && ["gen/", "public/", "tests/"].iter().any(|one| path.starts_with(one));
         used.contains(path) || is_skipped(path) || is_of_ioi || (is_of_icpc && path.ends_with(".in"))
     };
     let others = all.below("").filter(|path| !path.strip_prefix(folder).is_some_and(is_known) && !is_skipped(path));

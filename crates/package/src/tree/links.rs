@@ -30,7 +30,7 @@ pub fn resolve(mut files: Files, links: &BTreeMap<String, String>) -> Result<Fil
         }
         let (folder, before) = (format!("{target}/"), copies.len() + open.len());
         if target.is_empty() || link.starts_with(&folder) || shown.len() > PATH_BYTES_MAX {
-            copies.push((shown, broken(format!("the link {link} is part of a loop; remove it"))));
+            copies.push((shown, broken(format!("the link {link} is part of a loop; replace it with a copy"))));
             continue;
         }
         let moved = |path: &str| format!("{shown}/{}", &path[folder.len()..]);
@@ -38,8 +38,7 @@ pub fn resolve(mut files: Files, links: &BTreeMap<String, String>) -> Result<Fil
         open.extend(below(links, &folder).map(|(path, _)| (moved(path), path)));
         match copies.len() + open.len() - before {
             0 => {
-                let message =
-                    format!("the link {link} leads to {target}, which is missing; add that, or remove the link");
+                let message = format!("the link {link} leads to {target}, which is missing; add it");
                 copies.push((shown, broken(message)));
             }
             added => count += added,
@@ -71,7 +70,7 @@ fn follow(link: &str, links: &BTreeMap<String, String>) -> Result<String, Error>
         if let Some(target) = links.get(&path) {
             hops += 1;
             if hops > HOPS_MAX {
-                refuse!("the link {link} is part of a loop; remove it");
+                refuse!("the link {link} is part of a loop; replace it with a copy");
             }
             if target.starts_with('/') {
                 return Err(outside());

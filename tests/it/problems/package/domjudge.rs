@@ -3,7 +3,7 @@
 use judge_relay_judging::problem::Judging;
 use serde_json::json;
 
-use super::{assert_no_warning, assert_refused, assert_warns, read};
+use super::{assert_no_warning, assert_refused, assert_warns, jury_source, read};
 
 fn package(ini: &str) -> String {
     format!("@data/secret/1.in\n@data/secret/1.ans\n@domjudge-problem.ini\n{ini}\n")
@@ -44,9 +44,39 @@ fn an_export_brings_its_program() {
     }
     let checker = export("special_compare", "validation: custom");
     assert_refused(&checker.replace("special_compare", "special_run=x\nspecial_compare"), json!({}), "special_run");
+}
 
-    let with_script =
-        |flags: &str| format!("{checker}@output_validators/p/build\n#!/bin/sh\ng++ {flags} v.cc -o run\n");
-    read(&with_script("-O2 -Wall"));
-    assert_refused(&with_script("-DEPSILON=1"), json!({}), "a build or run script");
+fn with_build_script(commands: &str) -> String {
+    let validator = "@problem.yaml\nvalidation: custom\n@output_validators/p/v.cc\nint main() {}";
+    package(&format!("{validator}\n@output_validators/p/build\n#!/bin/sh\n# Compiles it; nothing else.\n{commands}"))
+}
+
+#[test]
+fn a_script_that_only_compiles_gives_its_macros() {
+    for (commands, macros) in [
+        ("g++ -O2 -Wall -D_FORTIFY_SOURCE=2 -Wl,-z,now v.cc -o run", ""),
+        ("g++ -Wall -DDOMJUDGE -O2 v.cc -std=gnu++20 -o run", "#define DOMJUDGE 1\n"),
+        ("set -e\r\nexec /usr/bin/c++ -o ./run \\\r\n  -D EPS=1e-9 -UNDEBUG *.cc", "#define EPS 1e-9\n#undef NDEBUG\n"),
+        ("g++ -DNAME='\"a b\"' v.cc -o run\nchmod +x run", "#define NAME \"a b\"\n"),
+    ] {
+        assert_eq!(
+            jury_source(&read(&with_build_script(commands))),
+            format!("{macros}int main() {{}}\n"),
+            "{commands}"
+        );
+    }
+}
+
+#[test]
+fn any_other_script_is_rejected() {
+    for (commands, expected) in [
+        ("g++ -funsigned-char v.cc -o run", "can't pass -funsigned-char"),
+        ("g++ -Wp,-DDOMJUDGE v.cc -o run", "can't pass -Wp,"),
+        ("g++ -DLIMIT=$LIMIT v.cc -o run", "isn't a single"),
+        ("g++ v.cc -o other", "isn't a single"),
+        ("sed -i s/1/2/ v.cc\ng++ v.cc -o run", "isn't a single"),
+        ("g++ v.cc -o run\n@output_validators/p/run", "Simply removing it can let wrong programs pass"),
+    ] {
+        assert_refused(&with_build_script(commands), json!({}), expected);
+    }
 }

@@ -121,7 +121,7 @@ fn what_we_do_not_support_is_refused_by_name() {
         ("@data/secret/1.yaml\noutput_validator_args: [a b]", "must be one word"),
         ("@domjudge-problem.ini\nspecial_compare=float", "special_compare"),
         ("validation: custom", "asks for a validator"),
-        ("@output_validator/build\n@output_validator/v.cc", "output_validator/build asks for a build or run script"),
+        ("@output_validator/build\n@output_validator/v.cc", "output_validator/build isn't supported"),
         ("@output_validator/a.cc\n@output_validator/b.kt", "several validators, or several sources"),
         ("@output_validator/v.kt", "output_validator/v.kt must be a source in"),
         ("@output_validator/v.py\n#!/usr/bin/python2", "Python 2"),

@@ -36,14 +36,14 @@ fn modules_imply_no_language() {
     let named = format!("{files}languages: [c, python3]");
     assert_eq!(json!(read(&named).definition.languages), json!(["c", "pypy", "python"]));
     assert!(read_with(&named, json!({"languages": "all"})).definition.languages.is_empty());
-    assert_refused(&format!("{files}@include/kotlin/Main.kt"), json!({}), "remove those for kotlin");
+    assert_refused(&format!("{files}@include/kotlin/Main.kt"), json!({}), "port those for kotlin");
 }
 
 #[test]
 fn pairs_include_files_for_every_language() {
     let package = read(&format!("{}@include/ruby/words.txt\n", cases("1")));
     assert!(package.definition.included_for("ruby").unwrap().files.contains_key("words.txt"));
-    assert_refused(&format!("{}@include/kotlin/Main.kt\n", cases("1")), json!({}), "remove those for kotlin");
+    assert_refused(&format!("{}@include/kotlin/Main.kt\n", cases("1")), json!({}), "port those for kotlin");
 }
 
 #[test]
@@ -63,7 +63,7 @@ fn jars_need_a_judge_that_uses_them() {
     assert!(java.map(|_, hash| *hash).needs_class_path);
     assert_eq!(older.missing_for(&definition), Some(Feature::Jars));
 
-    assert_refused(&format!("{}@include/kotlin/unit.jar\n", cases("1")), json!({}), "remove those for kotlin");
+    assert_refused(&format!("{}@include/kotlin/unit.jar\n", cases("1")), json!({}), "port those for kotlin");
 }
 
 #[test]

@@ -1,18 +1,100 @@
-//! Tasks as the IOI publishes them, its testlib.h, and managers.
+//! IOI tasks in both layouts, its testlib.h, and managers.
 
-use judge_relay_judging::problem::{Convention, Judging, Label};
+use judge_relay_judging::problem::{Convention, Definition, Judging, Label};
 use serde_json::json;
 
 use super::{assert_no_warning, assert_refused, assert_warns, groups, read, read_with};
 
 const TASK: &str = include_str!("../../../../fuzz/corpus/package/ioi");
+const AUTHORS: &str = include_str!("../../../../fuzz/corpus/package/ioi-authors");
 const ITALIAN: &str = include_str!("../../../../fuzz/corpus/package/cms");
 const BATCH: &str = r#""task_type": "Batch", "task_type_params": "{}""#;
+const CHECKER: &str = "@checker/checker.cpp\nchecker\n";
 const TESTLIB_FOR_CMS: &str = "@testlib.h\n// This version is modified to be compatible with CMS.\n";
 
 fn communication(parameters: &str) -> String {
     let settings = format!(r#""task_type": "Communication", "task_type_params": {parameters}"#);
-    TASK.replace(BATCH, &settings) + "@graders/manager\n@graders/manager.cpp\nmanager\n@graders/testlib.h\n"
+    let task = TASK.replace(BATCH, &settings).replace(CHECKER, "");
+    task + "@graders/manager\n@graders/manager.cpp\nmanager\n@graders/testlib.h\n"
+}
+
+fn authors_communication() -> String {
+    AUTHORS.replace("\"Batch\"", "\"Communication\", \"num_processes\": 2").replace(CHECKER, "@grader/manager.cpp\n")
+}
+
+fn italian_communication() -> String {
+    ITALIAN.replace("checker", "manager").replace("grader.", "stub.").replace("title: Add", "user_io: std_io")
+}
+
+#[test]
+fn the_authors_layout_matches_its_export() {
+    let package = read(AUTHORS);
+    let exported = read(TASK);
+    let definition = &package.definition;
+    assert_eq!(*definition, Definition { solutions: definition.solutions.clone(), ..exported.definition });
+    assert_eq!(package.details.samples, exported.details.samples);
+    assert_eq!(package.details.name.as_deref(), Some("Add"));
+    assert_eq!(package.warnings, exported.warnings);
+    let labels: Vec<Label> = definition.solutions.iter().map(|solution| solution.label).collect();
+    assert_eq!(labels, [Label::Accepted, Label::Rejected, Label::Rejected]);
+    assert_eq!(read(&authors_communication()).definition.judging.processes(), Some(2));
+}
+
+#[test]
+fn the_authors_settings_choose_checker_and_drivers() {
+    let with = |settings: &str| read(&AUTHORS.replace("\"type\"", &format!("{settings}, \"type\""))).definition;
+    assert_eq!(with(r#""has_checker": false"#).judging, Judging::CmsComparison);
+    assert!(with(r#""has_grader": false"#).included.is_empty());
+    assert_eq!(Vec::from_iter(with(r#""python_enabled": true"#).included.into_keys()), ["cpp", "python"]);
+}
+
+#[test]
+fn only_several_subtasks_get_the_score_warning() {
+    assert_warns(&read(TASK), "best submission");
+    assert_no_warning(&read(&TASK.replace("\"score\": 30", "\"score\": 0")), "best submission");
+    assert_no_warning(&read(&TASK.replace("\"code\"", "\"score_mode\": \"max\", \"code\"")), "best submission");
+}
+
+#[test]
+fn a_manager_with_a_checker_is_rejected() {
+    let published = communication("\"{}\"");
+    // These answers would let the files pass for pairs.
+    for options in [json!({}), json!({"time_limit_ms": 1000})] {
+        for files in [published.clone() + CHECKER, authors_communication() + CHECKER] {
+            assert_refused(&files, options.clone(), "both a manager and a checker (checker/checker.cpp)");
+        }
+    }
+    assert_refused(&(italian_communication() + "@cor/correttore.cpp\n"), json!({}), "both a manager and a checker");
+    read(&(authors_communication().replace("\"type\"", "\"has_checker\": false, \"type\"") + CHECKER));
+}
+
+#[test]
+fn a_driver_must_not_need_its_pipes_as_arguments() {
+    let in_cpp = |body: &str| format!("@FOLDER/cpp/DRIVER.cpp\nint main(int argc, char **av) {{ {body} }}\n");
+    let java = "@FOLDER/java/DRIVER.java\nclass DRIVER { public static void main(String[] a) { use(a[0], a[1]); } }\n";
+    for (driver, is_rejected) in [
+        (in_cpp("in = fopen(av[1], \"r\"); out = fopen(av[2], \"a\");"), true),
+        (in_cpp("if (argc != 3) return 1; freopen(av[1], \"r\", stdin); freopen(av[2], \"a\", stdout);"), true),
+        (java.to_owned(), true),
+        (in_cpp("int index = atoi(av[1]); // av[2] is gone\n"), false),
+        (in_cpp("in = argc < 3 ? stdin : fopen(av[1], \"r\"); out = argc < 3 ? stdout : fopen(av[2], \"a\");"), false),
+        (in_cpp("if (argc >= 3) { freopen(av[1], \"r\", stdin); freopen(av[2], \"a\", stdout); }"), false),
+    ] {
+        let flat = driver.replace("/cpp/", "/").replace("/java/", "/");
+        for files in [
+            authors_communication().replace("cpp/grader.cpp", "unused") + &driver.replace("FOLDER", "grader"),
+            communication("\"{}\"").replace("grader.cpp", "unused") + &flat.replace("FOLDER", "graders"),
+            italian_communication().replace("stub.", "unused.")
+                + &flat.replace("FOLDER", "sol").replace("DRIVER", "stub"),
+        ] {
+            let files = files.replace("DRIVER", "grader");
+            if is_rejected {
+                assert_refused(&files, json!({}), "takes its pipes as arguments");
+            } else {
+                read(&files);
+            }
+        }
+    }
 }
 
 #[test]
@@ -70,7 +152,12 @@ fn refusals_name_their_cause() {
         (TASK.replace("\"Batch\"", "\"TwoSteps\""), "TwoSteps"),
         (TASK.replace("2-01.out", "notes"), "tests/2-01.out is missing"),
         (TASK.replace("\"score\": 70", "\"score\": 70, \"output_only\": true"), "an output-only subtask"),
-        (TASK.replace("task_type", "type") + "@subtasks.json\n@gen/data\n", "the authors' sources"),
+        (AUTHORS.replace("tests/mapping", "notes"), "run `tps gen` first"),
+        (AUTHORS.replace("small 1-01", "tiny 1-01"), "line 2 must name a subtask"),
+        (AUTHORS.replace("small 1-01", ""), "no case for the subtask small"),
+        (AUTHORS.replace("cpp/grader.cpp", "cpp/notes"), "grader/cpp/grader.cpp, is missing"),
+        (AUTHORS.replace("\"Batch\"", "\"OutputOnly\""), "an output-only task"),
+        (authors_communication().replace("\"type\"", "\"user_io\": \"fifo_io\", \"type\""), "fifo_io"),
         (communication(r#"[2, "stub", "fifo_io"]"#), "fifo_io"),
         (communication(r#"[65, "stub", "std_io"]"#), "from 1 to 64 processes"),
         (ITALIAN.replace("checker", "controller"), "a controller"),

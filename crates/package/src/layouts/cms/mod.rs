@@ -40,9 +40,9 @@ pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) ->
         output: named_file(&mut settings, "outfile", "output.txt")?,
     };
     let driver = if has_manager { "stub" } else { "grader" };
-    let included = graders(tree, "sol/", &[driver], submission_name, warnings)?;
+    let included = graders(tree, &["sol/"], &[driver], submission_name, warnings)?;
     if let Some(path) = tree.below("").find(|path| is_driver(path, &[driver])).filter(|_| included.is_empty()) {
-        refuse!("{path} looks like a {driver}, but CMS takes only those in sol/; move it there, or remove it");
+        refuse!("{path} looks like a {driver}, but CMS takes only those in sol/; move it there");
     }
     let draft = Draft {
         name: either(&mut settings, "title", "nome")?.map(|title| title.text),
@@ -58,14 +58,27 @@ pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) ->
         ..Draft::default()
     };
     if let Some(mode) = settings.text("score_mode")?.filter(|mode| mode != "max") {
-        warnings.push(format!(
-            "{SETTINGS}: score_mode {mode:.40} is not followed; a user's best score is that of one submission, so \
-             compute other totals from the submissions' groups"
-        ));
+        warnings.push(score_mode_warning(SETTINGS, &mode));
     }
     settings.fields.retain(|key, _| !key.starts_with("token_"));
     yaml::warn_of_unknown(&settings.finish(&[], HARMLESS_KEYS)?, warnings);
     Ok(draft)
+}
+
+/// For a task whose contest combines a user's submissions in a way other than taking the best one.
+pub fn score_mode_warning(settings: &str, mode: &str) -> String {
+    format!(
+        "{settings}: score_mode {mode:.40} is not followed. A user's score comes from their best submission, not from \
+         the best result of each subtask; to get another total, compute it from the submissions' groups"
+    )
+}
+
+/// Such a manager may only record the dialogue, so its output would be mistaken for points.
+pub fn checker_beside_manager(checker: &str) -> Error {
+    Error::Refused(format!(
+        "the task has both a manager and a checker ({checker}). As in CMS, only the manager would run, so wrong \
+         programs could pass. Make the manager do the checker's tests and print the score before you drop the checker"
+    ))
 }
 
 /// The value of a key that also has an older name.
@@ -95,11 +108,14 @@ fn way(tree: &Tree, settings: &mut Settings, options: &UploadOptions) -> Result<
         return Err(unsupported(controller, "a controller that starts processes on demand"));
     }
     let managers: Vec<&str> = files.iter().copied().filter(|path| stem_of(path) == "manager").collect();
-    if let Some(path) = managers.iter().find(|path| programs::language_of(path).is_some()).or(managers.first()) {
-        return manager(tree, path, settings);
-    }
     let is_checker = |path: &&str| matches!(stem_of(path), "checker" | "correttore");
     let mut checkers: Vec<&str> = files.iter().copied().filter(is_checker).collect();
+    if let Some(path) = managers.iter().find(|path| programs::language_of(path).is_some()).or(managers.first()) {
+        return match checkers.first() {
+            Some(checker) => Err(checker_beside_manager(checker)),
+            None => manager(tree, path, settings),
+        };
+    }
     // Beside a source, the others are its compiled copies.
     if checkers.iter().any(|path| programs::language_of(path).is_some()) {
         checkers.retain(|path| programs::language_of(path).is_some());
@@ -132,28 +148,28 @@ fn is_driver(path: &str, stems: &[&str]) -> bool {
     stems.contains(&stem_of(path)) && programs::is_source(path)
 }
 
-/// Each source in the folder that has one of these stems is the driver of its language. C and C++ get its headers too,
-/// but not the testlib.h of a manager beside them.
+/// Each source in these folders that has one of these stems is the driver of its language. C and C++ get the headers in
+/// its folder too, but not the testlib.h of a manager beside them.
 pub fn graders(
     tree: &Tree,
-    folder: &str,
+    folders: &[&str],
     stems: &[&str],
     submission_name: Option<&str>,
     warnings: &mut Vec<String>,
 ) -> Result<ByLanguage, Error> {
-    let has_manager = tree.below(folder).any(|path| stem_of(path) == "manager");
-    let is_managers = |path: &str| has_manager && split_folder(path).1 == "testlib.h";
-    let in_folder = || tree.below(folder).filter(|path| split_folder(path).0 == folder && !is_managers(path));
     let mut included = ByLanguage::new();
     let mut unusable = Vec::new();
-    for grader in in_folder().filter(|path| is_driver(path, stems)) {
+    for grader in
+        folders.iter().flat_map(|folder| files_for_drivers(tree, folder)).filter(|path| is_driver(path, stems))
+    {
+        let folder = split_folder(grader).0;
         let Some(language) = programs::language_of(grader).filter(|language| drivers::work_in(language)) else {
             unusable.push(grader);
             continue;
         };
         let is_header =
             |path: &&str| matches!(language, "c" | "cpp") && programs::HEADERS.contains(&split_extension(path).1);
-        let paths = in_folder().filter(is_header).chain([grader]);
+        let paths = files_for_drivers(tree, folder).filter(is_header).chain([grader]);
         let files: Files = paths.map(|path| (split_folder(path).1.to_owned(), path.to_owned())).collect();
         let mut found = drivers::find(tree, language, files, submission_name, warnings)?;
         if language != "java" {
@@ -165,6 +181,12 @@ pub fn graders(
     }
     included::leave_out(&unusable, &included, warnings)?;
     Ok(included)
+}
+
+fn files_for_drivers<'a>(tree: &'a Tree, folder: &'a str) -> impl Iterator<Item = &'a str> {
+    let has_manager = tree.below(folder).any(|path| stem_of(path) == "manager");
+    let is_managers = move |path: &str| has_manager && split_folder(path).1 == "testlib.h";
+    tree.below(folder).filter(move |path| split_folder(path).0 == folder && !is_managers(path))
 }
 
 /// Those in `submissions/`, and the official one in `sol/`. The format has no labels for the others.

@@ -65,7 +65,6 @@ impl Ini {
                      `validation: custom` to problem.yaml"
                 )),
             }
-            kind.is_from_domjudge |= is_exported;
         }
         Ok(())
     }
@@ -106,20 +105,4 @@ impl Ini {
 
 fn text_of(tree: &Tree, path: &str) -> Result<String, Error> {
     if tree.has(path) { tree.text(path, BYTES_MAX) } else { Ok(String::new()) }
-}
-
-/// Whether a script `build` does what the judge does anyway: it compiles the source into the program `run`.
-pub fn only_compiles(script: &str) -> bool {
-    let mut commands = script.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
-    let (Some(command), None) = (commands.next(), commands.next()) else { return false };
-    let Some((start, end)) = command.split_once(" -o run") else { return false };
-    let mut words = start.split_whitespace().chain(end.split_whitespace());
-    let is_usual = |word: &str| {
-        ["-O", "-W", "-std=", "-pedantic", "-static", "-fstack-protector", "-D_FORTIFY_SOURCE", "-fPIE"]
-            .iter()
-            .any(|flag| word.starts_with(flag))
-            || matches!(word, "-g" | "-lm" | "-pie" | "-pipe")
-            || crate::programs::is_source(word)
-    };
-    matches!(words.next(), Some("g++" | "gcc")) && words.all(is_usual)
 }

@@ -9,7 +9,6 @@ use judge_relay_judging::problem::scoring::{Group, GroupRule, Points};
 use super::repeats::{self, Merged};
 use super::{Kind, Scored, only_source};
 use crate::draft::Case;
-use crate::programs::Source;
 use crate::tree::{Tree, split_folder};
 use crate::yaml::Settings;
 use crate::{Bounds, Error, refuse, unsupported};
@@ -64,12 +63,12 @@ pub fn read(
     let folders = data.folder.with_subfolders();
     let groups = data.parts.iter().map(|(name, most)| group(name, *most, &folders)).collect::<Result<_, _>>()?;
     let has_grader = folders.iter().any(|folder| folder.is_custom);
-    let grader = if has_grader { only_source(tree, &[FOLDER], "graders", kind)? } else { None };
+    let grader = if has_grader { only_source(tree, &[FOLDER], "graders")? } else { None };
     Ok(Scored {
         cases,
         places,
         groups,
-        folders: Some(Folders { grader: grader.map(Source::at), data: data.folder }),
+        folders: Some(Folders { grader, data: data.folder }),
         checker_points: kind.has_validator_scores.then_some(CheckerPoints::IcpcLegacy),
     })
 }

@@ -1,5 +1,6 @@
 //! ICPC problem packages, in the legacy format and in that of 2025-09. What could change a verdict is either read or refused.
 
+mod build_script;
 mod cases;
 mod domjudge;
 mod graders;
@@ -27,6 +28,7 @@ const DEFAULTS: Defaults = Defaults { policy: Policy::Fuse, memory_mib: 2048, ou
 
 const VALIDATOR_FOLDERS: [&str; 2] = ["output_validator/", "output_validators/"];
 const DEFAULT_PASSES: u32 = 2;
+const SCRIPT_BYTES_MAX: usize = 64 << 10;
 
 /// Keys of `problem.yaml`, with the feature that they ask for.
 const UNSUPPORTED_KEYS: [(&str, &str); 3] =
@@ -49,8 +51,6 @@ struct Kind {
     has_legacy_scores: bool,
     /// The legacy format says so with `validation: custom score`.
     has_validator_scores: bool,
-    /// DOMjudge has exported the validator.
-    is_from_domjudge: bool,
 }
 
 pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Draft, Error> {
@@ -112,6 +112,7 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         defaults,
         time,
         time_rule,
+        is_icpc_2025: !kind.is_legacy,
         memory,
         output,
         way,
@@ -239,7 +240,7 @@ fn kind(settings: &mut Settings) -> Result<Kind, Error> {
         }
     }
     if kind.has_validator_scores && !kind.is_scored {
-        refuse!("problem.yaml: validation asks for scoring; add `type: scoring`, or remove the word score");
+        refuse!("problem.yaml: validation asks for scoring; add `type: scoring`");
     }
     Ok(kind)
 }
@@ -254,9 +255,10 @@ fn way(tree: &Tree, kind: Kind, warnings: &mut Vec<String>) -> Result<Way, Error
         }
         return Ok(Way::IcpcComparison);
     }
-    match only_source(tree, &VALIDATOR_FOLDERS, "validators", kind)? {
-        Some(path) if is_interactive => Ok(Way::Interactor(Jury::at(path, Convention::Icpc), After::Nothing)),
-        Some(path) => Ok(Way::Checker(Jury::at(path, Convention::Icpc))),
+    let source = only_source(tree, &VALIDATOR_FOLDERS, "validators")?;
+    match source.map(|source| Jury { source, convention: Some(Convention::Icpc) }) {
+        Some(validator) if is_interactive => Ok(Way::Interactor(validator, After::Nothing)),
+        Some(validator) => Ok(Way::Checker(validator)),
         None if is_custom || is_interactive => {
             refuse!(
                 "problem.yaml asks for a validator, but output_validator/ and output_validators/ have no source; add it"
@@ -266,15 +268,11 @@ fn way(tree: &Tree, kind: Kind, warnings: &mut Vec<String>) -> Result<Way, Error
     }
 }
 
-/// The path of the one source in these folders. `programs` names them in a message.
-fn only_source(tree: &Tree, folders: &[&str], programs: &str, kind: Kind) -> Result<Option<String>, Error> {
-    let mut files: Vec<&str> = folders.iter().flat_map(|folder| tree.below(folder)).collect();
-    if kind.is_from_domjudge {
-        files.retain(|path| !(path.ends_with("/build") && domjudge::only_compiles(&tree.head(path))));
-    }
-    if let Some(script) = files.iter().find(|path| matches!(split_folder(path).1, "build" | "run")) {
-        return Err(unsupported(script, "a build or run script"));
-    }
+/// The one source in these folders. `programs` names them in a message.
+fn only_source(tree: &Tree, folders: &[&str], programs: &str) -> Result<Option<Source>, Error> {
+    let paths = folders.iter().flat_map(|folder| tree.below(folder));
+    let (scripts, files): (Vec<&str>, Vec<&str>) =
+        paths.partition(|path| matches!(split_folder(path).1, "build" | "run"));
     let is_source = |path: &&str| {
         let extension = split_extension(path).1;
         !programs::HEADERS.contains(&extension) && !matches!(extension, "md" | "txt") && !path.ends_with('~')
@@ -285,10 +283,30 @@ fn only_source(tree: &Tree, folders: &[&str], programs: &str, kind: Kind) -> Res
         sources.retain(|path| programs::is_source(path) || tree.broken_link(path).is_some());
     }
     match sources[..] {
-        [] => Ok(None),
-        [source] => Ok(Some(source.to_owned())),
-        _ => {
-            refuse!("several {programs}, or several sources in one, are not supported: {}; keep one", some_of(sources))
+        [] => scripts.first().map_or(Ok(None), |script| Err(unsupported(script, "a build or run script"))),
+        [path] => {
+            let macros = scripts.iter().map(|script| macros_of(tree, script, path)).collect::<Result<_, _>>()?;
+            Ok(Some(Source { macros, ..Source::at(path) }))
         }
+        _ => refuse!(
+            "several {programs}, or several sources in one, are not supported: {}; merge them into one source, \
+             because dropping one can change verdicts",
+            some_of(sources)
+        ),
     }
+}
+
+/// The macros that a `build` or `run` script defines for the source at `path`.
+fn macros_of(tree: &Tree, script: &str, path: &str) -> Result<String, Error> {
+    let compiles_source = split_folder(script) == (split_folder(path).0, "build")
+        && matches!(programs::language_of(path), Some("c" | "cpp"));
+    if !compiles_source {
+        return Err(unsupported(script, "a build or run script"));
+    }
+    build_script::macros(&tree.text(script, SCRIPT_BYTES_MAX)?).or_else(|why| {
+        refuse!(
+            "{script} isn't supported, because {why}. Removing the script can change verdicts, so move what it does \
+             into {path} first"
+        )
+    })
 }
