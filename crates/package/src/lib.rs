@@ -19,6 +19,7 @@ mod options;
 mod programs;
 mod solution_folder;
 mod solutions;
+mod source_encoding;
 mod spool;
 pub mod stored_zip;
 mod text;
@@ -42,7 +43,7 @@ pub use self::layouts::pairs::natural_order;
 pub use self::options::{check_options, check_scaled_times, time_percent};
 pub use self::spool::PackageFile;
 use self::spool::Spool;
-pub use self::text::{as_test_data, decode as decode_source};
+pub use self::text::{as_test_data, decode as decode_source, decode_unless_utf_8};
 use self::tree::Tree;
 pub use self::tree::unpack::unpack;
 

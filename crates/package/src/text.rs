@@ -3,38 +3,26 @@
 use std::borrow::Cow;
 use std::str::Utf8Error;
 
-use encoding_rs::{Decoder, Encoding};
+use encoding_rs::Decoder;
 
-/// A source or a file of settings, with LF and without a byte order mark. An encoding other than Unicode is guessed.
+use crate::source_encoding;
+
+/// A source or a file of settings, with LF and without a byte order mark.
 pub fn decode(bytes: &[u8]) -> String {
-    let text = match (Encoding::for_bom(bytes), str::from_utf8(bytes)) {
-        (Some((encoding, _)), _) => encoding.decode(bytes).0,
-        (None, Ok(text)) => Cow::Borrowed(text),
-        (None, Err(_)) => {
-            let mut detector = chardetng::EncodingDetector::new();
-            detector.feed(bytes, true);
-            // A short comment fits many encodings. The hint prefers Windows-1252 or GBK among them.
-            let country = if looks_western(bytes) { b"fr" } else { b"cn" };
-            detector.guess(Some(country), false).decode(bytes).0
-        }
-    };
-    text.replace("\r\n", "\n")
+    source_encoding::of(bytes).decode(bytes).0.replace("\r\n", "\n")
+}
+
+/// Like [`decode`], but a file in UTF-8 stays exactly as it is.
+pub fn decode_unless_utf_8(bytes: Vec<u8>) -> String {
+    if source_encoding::of(&bytes) != encoding_rs::UTF_8 {
+        return decode(&bytes);
+    }
+    String::from_utf8(bytes).unwrap_or_else(|error| decode(error.as_bytes()))
 }
 
 /// Settings or a source with LF in place of each CR, if they have no other line end.
 pub fn with_line_feeds(text: &str) -> String {
     if text.trim_end().contains('\n') { text.to_owned() } else { text.replace('\r', "\n") }
-}
-
-/// Whether most bytes beyond ASCII stand alone, or as a pair within a word. Chinese has two for each character.
-fn looks_western(bytes: &[u8]) -> bool {
-    let is_letter = u8::is_ascii_alphabetic;
-    let accents = bytes.windows(4).map(|window| match window {
-        [0..0x80, 0x80..=0xff, 0..0x80, _] => 1,
-        [before, 0x80..=0xff, 0x80..=0xff, after] if is_letter(before) && is_letter(after) => 2,
-        _ => 0,
-    });
-    2 * accents.sum::<usize>() > bytes.iter().filter(|byte| !byte.is_ascii()).count()
 }
 
 /// A text as an upload would store it in a case.

@@ -46,18 +46,18 @@ async fn a_teacher_sees_why() {
     let marks = "return [...document.querySelectorAll('.explanation mark')].map((mark) => mark.textContent)";
     assert_eq!(browser.run(marks).await, json!([" ", "", "hellohello\n", " ", "", "swordfishswordfish\n"]));
 
-    let source = "\nword = input()\nprint(word, {'hello': word}[word])";
+    let source = "# coding=gbk\nword = input()\nprint(word, {'hello': word}[word]) # ";
     fill_form(&dashboard, &[("problem_id", "echo"), ("'scope.course'", "autumn")]).await;
     let choose_file = format!(
         "const chooser = document.querySelector('[data-source-file]');
          const chosen = new DataTransfer();
-         chosen.items.add(new File([{}], 'echo.py'));
+         chosen.items.add(new File([{}, Uint8Array.of(0xc4, 0xe3)], 'echo.py'));
          chooser.files = chosen.files;
          chooser.dispatchEvent(new Event('change', {{ bubbles: true }}));",
         json!(source)
     );
     browser.run(&choose_file).await;
-    browser.until("document.querySelector('#program [name=source]').value.includes('hello')").await;
+    browser.until("document.querySelector('#program [name=source]').value.endsWith('# 你')").await;
     let exception = submit(&dashboard).await;
     for text in ["autumn", "KeyError", "line 3, in <module>", "exit code 1", "Secret: only operators see this"] {
         browser.until_it_says(text).await;

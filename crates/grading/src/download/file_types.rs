@@ -4,7 +4,7 @@ use std::path::Path;
 
 use judge_relay_judging::languages::KnownLanguage;
 use judge_relay_judging::languages::language_of_extension;
-use judge_relay_package::decode_source;
+use judge_relay_package::decode_unless_utf_8;
 
 /// Tells the language of a file. The extensions in the judger's languages file win over the built-in ones.
 pub struct Extensions(pub Vec<KnownLanguage>);
@@ -19,7 +19,7 @@ impl Extensions {
 
 /// A file in UTF-8 stays as it is. A source in another encoding is converted, as in an upload.
 pub fn text(bytes: Vec<u8>) -> String {
-    String::from_utf8(bytes).unwrap_or_else(|error| decode_source(error.as_bytes()))
+    decode_unless_utf_8(bytes)
 }
 
 pub fn is_archive(file: &Path) -> bool {

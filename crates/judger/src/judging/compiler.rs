@@ -14,7 +14,7 @@ use super::compile_time::CompileTime;
 use super::confirmation::{ExtraTime, Symptom};
 use super::headers::Purpose;
 use super::recent_programs::{Key, RecentProgram};
-use super::{Runner, compiler_message, killed_pass};
+use super::{Runner, compiler_message, killed_pass, script_encoding};
 use crate::content::Content;
 use crate::job::{AdmittedProgram, Role};
 use crate::languages::{GETS_PATH, Hint, Language, Recipe, header};
@@ -311,7 +311,8 @@ impl Runner {
     ) -> Result<Compilation, SandboxError> {
         let mut included = Vec::new();
         for (path, content) in sources.included.iter().filter(|(path, _)| *path != recipe.source) {
-            included.push((path.clone(), self.upload(content).await?));
+            let content = script_encoding::corrected(path, content.clone()).await?;
+            included.push((path.clone(), self.upload(&content).await?));
         }
         let mut beside = included.clone();
         beside.retain(|(path, _)| program.spec.included.as_ref().is_none_or(|spec| !spec.compiled.contains(path)));
@@ -324,8 +325,9 @@ impl Runner {
         }
         let mut further = Vec::new();
         for (path, text) in &recipe.further_files {
+            let content = script_encoding::corrected(path, text.clone().into()).await?;
             // The cache of uploads is for files that many jobs share.
-            further.push((path.clone(), Rc::new(self.sandbox.put(&text.clone().into()).await?)));
+            further.push((path.clone(), Rc::new(self.sandbox.put(&content).await?)));
         }
         included.extend(further.iter().cloned());
         further.retain(|(path, _)| !is_compiled(&recipe.language.name, path));
@@ -339,6 +341,7 @@ impl Runner {
         let began_at = Instant::now();
         let hints = recipe.hints.clone();
         let source = recipe.text.clone().map_or_else(|| sources.own.clone(), Content::from);
+        let source = script_encoding::corrected(&recipe.source, source).await?;
         if recipe.compile.is_empty() {
             let file = Rc::new(self.sandbox.put(&source).await?);
             return Ok(Compilation {

@@ -29,6 +29,7 @@ mod progress;
 mod recent_programs;
 mod rulings;
 mod runner;
+mod script_encoding;
 mod step;
 mod syntax;
 mod testlib;

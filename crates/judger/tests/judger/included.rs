@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::cases::run_cases;
 use crate::harness::{Rig, Sandbox, with};
-use crate::typed::job;
+use crate::typed::{job, jury};
 
 const SOURCE: &str = "/program/source/text";
 
@@ -21,7 +21,14 @@ fn go_judge() {
 fn check(sandbox: Sandbox) {
     run_cases(
         &Rig::new(sandbox, "c,python", &[]),
-        &[&a_script_with_a_driver, &a_function_in_c, &a_broken_driver, &a_leftover_main, &warnings_quote_no_driver],
+        &[
+            &a_script_with_a_driver,
+            &a_function_in_c,
+            &a_broken_driver,
+            &a_leftover_main,
+            &stale_encodings,
+            &warnings_quote_no_driver,
+        ],
     );
 }
 
@@ -35,6 +42,17 @@ fn exercise(language: &str, submission: &str, source: &str, files: &[(&str, &str
         "driver": files[0].0,
     });
     with(job(language, source, &[("2", "6"); 2]), "/program/included", included)
+}
+
+/// Each script would see 好 as three characters if it were read as Latin-1.
+fn stale_encodings(rig: &Rig) {
+    let script = |code: &str| format!("# coding=latin-1\nassert len('好') == 1\n{code}");
+    let driver = script("import solution\nprint(6)");
+    let job = exercise("python", "solution.py", &script("import helper"), &[("main.py", &driver)]);
+    let job =
+        with(job, "/program/further_files", json!({"source_path": "solution.py", "texts": {"helper.py": script("")}}));
+    let job = with(job, "/check", json!({"checker": jury("icpc", "python", &script("exit(42)"))}));
+    rig.expect(&job, "Accepted Accepted");
 }
 
 fn a_script_with_a_driver(rig: &Rig) {

@@ -5,6 +5,7 @@ mod checker_points;
 mod cms;
 mod domjudge;
 mod download;
+mod encodings;
 mod exercises;
 mod hydro;
 mod icpc;

@@ -1,5 +1,7 @@
 //! Builds heng's request for one attempt from a problem's definition and a submission in the short form.
 
+use judge_relay_judging::coding_declaration;
+use judge_relay_judging::languages::{canonical_language, extension_of};
 use judge_relay_judging::problem::stored::{
     LANGUAGE_CHARACTERS_MAX, LanguageOptions, OPTIONS_BYTES_MAX, StoredRequest,
 };
@@ -18,6 +20,9 @@ pub fn build(
     url: impl Fn(FileHash) -> String,
 ) -> Result<String, String> {
     let StoredRequest { language, options, source, .. } = submission;
+    let has_declaration = coding_declaration::applies_to(extension_of(&canonical_language(language)));
+    let corrected = if has_declaration { coding_declaration::corrected(source) } else { None };
+    let source = corrected.as_ref().unwrap_or(source);
     let request = request(definition, (language, options, source), definition.time_ms(language), &url);
     let text = request.to_string();
     if text.len() > REQUEST_BYTES_MAX {
@@ -182,6 +187,15 @@ mod tests {
         }
         let RequestFacts { cases, cpu_time_ms, .. } = facts(&definition);
         assert_eq!((cases, cpu_time_ms), (2, 3500));
+    }
+
+    #[test]
+    fn a_script_declares_utf_8() {
+        for (language, name) in [("Py3", "utf-8"), ("ruby", "utf-8"), ("plaintext", "gbk")] {
+            let submission = submission(language, json!({}), "# coding=gbk\n好");
+            let request = built(&definition(Judging::HengComparison, 1), &submission);
+            assert_eq!(request["judge"]["user"]["source"]["content"], format!("# coding={name}\n好"));
+        }
     }
 
     #[test]
