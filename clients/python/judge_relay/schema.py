@@ -403,6 +403,7 @@ class ReportedCase(TypedDict):
     limit: NotRequired[ExceededLimit]
     memory: NotRequired[float | None]
     name: NotRequired[str]
+    teamMessage: NotRequired[str]
     time: NotRequired[float | None]
     verdict: str
     wallTime: NotRequired[int]
@@ -471,6 +472,7 @@ class RunCase(TypedDict):
     name: str
     output: Excerpt
     signal: NotRequired[str | None]
+    team_message: NotRequired[str]
     time_ms: int
     verdict: str
     wall_time_ms: int

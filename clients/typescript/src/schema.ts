@@ -827,6 +827,7 @@ export interface components {
             /** Format: double */
             memory?: number | null;
             name?: string;
+            teamMessage?: string;
             /** Format: double */
             time?: number | null;
             verdict: string;
@@ -940,6 +941,7 @@ export interface components {
             name: string;
             output: components["schemas"]["Excerpt"];
             signal?: string | null;
+            team_message?: string;
             /** Format: int64 */
             time_ms: number;
             verdict: string;

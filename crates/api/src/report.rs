@@ -47,9 +47,15 @@ impl Excerpt {
         let Details { cases, compile_message, .. } = &mut self.details;
         self.is_truncated = cases.len() > CASES_MAX;
         cases.truncate(CASES_MAX);
-        let share = TEXT_BYTES_MAX / cases.iter().filter(|case| case.extra_message.is_some()).count().max(1);
+        let messages = cases.iter().flat_map(|case| case.extra_message.iter().chain(&case.team_message));
+        let share = TEXT_BYTES_MAX / messages.count().max(1);
         let texts = cases.iter_mut().flat_map(|case| {
-            [(&mut case.kind, KIND_BYTES_MAX), (&mut case.name, NAME_BYTES_MAX), (&mut case.extra_message, share)]
+            [
+                (&mut case.kind, KIND_BYTES_MAX),
+                (&mut case.name, NAME_BYTES_MAX),
+                (&mut case.extra_message, share),
+                (&mut case.team_message, share),
+            ]
         });
         for (text, limit) in texts.chain([(compile_message, TEXT_BYTES_MAX)]) {
             if let Some(text) = text.as_mut().filter(|text| text.len() > limit) {

@@ -4,6 +4,9 @@ use std::collections::BTreeSet;
 
 use judge_relay_api::endpoints;
 use judge_relay_lab::variables::ADMIN_TOKEN;
+use judge_relay_operations::Session;
+use judge_relay_operations::reports::plain_text::text_of_submission;
+use judge_relay_operations::reports::results::feedback;
 use serde_json::{Value, json};
 
 use crate::events::webhooks::receiver::Receiver;
@@ -11,6 +14,7 @@ use crate::harness::app::{Processes, TestApp};
 use crate::harness::cases::run_cases;
 use crate::harness::course::{SECRET, course_site, course_site_with, judge_echo, upload_echo};
 use crate::harness::database::{rows, until};
+use crate::harness::engine::PATIENCE;
 use crate::harness::problems::{upload_zip, zip_of};
 
 const COPIES_INPUT: &str = "import sys\ntext = input()\nprint(text)\nprint(text, file=sys.stderr)";
@@ -166,7 +170,53 @@ async fn only_operators_read_a_crashed_checker() {
 #[actix::test]
 async fn failures_are_explained() {
     let site = course_site("python").await;
-    run_cases(&site, &[&open_problems_explain_all_cases, &the_command_line_explains]).await;
+    run_cases(&site, &[&open_problems_explain_all_cases, &the_command_line_explains, &team_messages]).await;
+}
+
+async fn team_messages(site: &TestApp<Processes>) {
+    let validator = "open('teammessage.txt', 'w').write('You printed ' + input())\nexit(43)";
+    let mut files = vec![
+        ("sample1.in", "hello\n".to_owned()),
+        ("sample1.out", "1\n".to_owned()),
+        ("secret1.in", format!("{SECRET}\n")),
+        ("secret1.out", "1\n".to_owned()),
+        ("check.py", validator.to_owned()),
+    ];
+    let options = json!({"checker": "check.py", "convention": "icpc", "policy": "all", "include_in_runs": false});
+    let upload = async |files: &[(&str, String)]| {
+        let options = serde_json::from_value(options.clone()).unwrap();
+        upload_zip(&site.database.pool, "default", "echo", &zip_of(files), options).await.unwrap();
+    };
+    upload(&files).await;
+    let id = judge_echo(site, "print(input())").await;
+    let secret = format!("You printed {SECRET}");
+    for (token, expected) in [
+        ("operator", json!(["You printed hello", secret])),
+        ("client", json!(["You printed hello", null])),
+        ("viewer", json!([null, null])),
+    ] {
+        let cases = site.read(&format!("/v1/submissions/{id}"), token).await["cases"].take();
+        assert_eq!(json!([cases[0]["teamMessage"], cases[1]["teamMessage"]]), expected, "{token}");
+    }
+    for path in reads_of(&id) {
+        assert!(!site.visit(&path, "client").await.text.contains(&secret), "{path}");
+        assert!(!site.visit(&path, "viewer").await.text.contains("You printed"), "{path}");
+    }
+    assert!(site.visit(&format!("/dashboard/submissions/{id}"), "operator").await.text.contains(&secret));
+    let shown = site.print(&["submissions", "show", &id]);
+    assert!(shown.contains(&format!("hidden from contestants\n  message for the submitter:\n    {secret}")), "{shown}");
+
+    let session = Session { pool: &site.database.pool, tenant: "default", by: "the test", store_limit: PATIENCE };
+    let feedback = async || {
+        let read = feedback::read(session, id.parse().unwrap()).await.unwrap();
+        text_of_submission(read.as_ref())
+    };
+    let text = feedback().await;
+    assert!(text.contains("You printed hello") && !text.contains(SECRET), "{text}");
+    // A program could print this file, and the validator would quote it.
+    files.push(("include/python/key.txt", String::new()));
+    upload(&files).await;
+    assert!(!feedback().await.contains("You printed"));
 }
 
 async fn open_problems_explain_all_cases(site: &TestApp<Processes>) {

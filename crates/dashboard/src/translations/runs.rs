@@ -9,6 +9,7 @@ labels! {
     ExcerptOfExpected "Expected" "期望输出"
     ExcerptOfReceived "Received" "实际输出"
     MessageOfChecker "Message of the checker" "检查器的消息"
+    TeamMessage "Message for the submitter" "给提交者的消息"
     ExcerptOfErrors "Error output" "错误输出"
     ExcerptIsEmpty "empty" "空"
     OnlyItsBeginning "only its beginning" "仅显示开头"

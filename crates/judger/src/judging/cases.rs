@@ -90,6 +90,8 @@ impl CaseOutcome {
             message: self.ruling.message.clone(),
             part: self.ruling.part,
             number: self.ruling.number,
+            passes: self.ruling.passes,
+            team_message: self.ruling.team_message.clone(),
             ..CaseResult::default()
         }
     }

@@ -9,6 +9,7 @@ use super::cases::{ANSWER, CaseRun, INPUT};
 use super::checker_failure::FailedJury;
 use super::compiler::Executable;
 use super::cut;
+use super::explanation::readable;
 use super::modes::passes::{self, NextPass};
 use super::rulings::{self, MESSAGE_BYTES, Ruling};
 use crate::job::AdmittedProgram;
@@ -22,12 +23,14 @@ pub const ERROR_BYTES: usize = 32 << 10;
 const FEEDBACK_FOLDER: &str = "./";
 /// How much of a file with points [`WRAPPER`] copies.
 const NUMBER_BYTES: usize = 400;
+/// On descriptor 4, this line separates our notes from the text of the file with that name.
+const TEAM_MESSAGE: &str = "teammessage.txt";
 
 /// Precedes [`WRAPPER`] in a problem with one pass.
 const ONE_PASS: &str = "after_jury() { :; };";
 
 /// Runs the validator, and copies its message to descriptor 3. Descriptor 4 gets a line for each file with points,
-/// and for the input of a further pass. The function `after_jury` must end in the feedback folder.
+/// and for the input of a further pass, and finally the team message. The function `after_jury` must end in the feedback folder.
 ///
 /// After a rejection, it writes to descriptor 4 if the user's program still runs: no sandbox tells who ended first. The shell keeps
 /// both pipes open meanwhile, so the program cannot fail because the validator has left. A program that ends within 0.1 s counts as
@@ -42,11 +45,12 @@ after_jury
 for name in score.txt score_multiplier.txt; do
     [ -f $name ] && echo "$name $(head -c 400 $name | tr '\n' ' ')" >&4
 done
-[ -e nextpass.in ] && echo "nextpass.in $(wc -c <nextpass.in)" >&4
+[ $code = 42 ] && [ -e nextpass.in ] && echo "nextpass.in $(wc -c <nextpass.in)" >&4
 if [ $code = 43 ]; then
     timeout 0.1 cat >/dev/null
     [ "$(dd iflag=nonblock count=1 2>/dev/null && echo end)" = end ] || echo running >&4
 fi
+[ -s teammessage.txt ] && { echo teammessage.txt; head -c 1028 teammessage.txt; } >&4
 exit $code"#
 );
 
@@ -59,7 +63,8 @@ pub fn command<'a>(
 ) -> Command<'a> {
     let message = Descriptor::Message(MESSAGE_BYTES);
     let errors = Descriptor::Message(ERROR_BYTES);
-    let mut command = validator.command(vec![from_user, to_user, errors, message, message], case.conditions.extra_time);
+    let notes = Descriptor::Message(2 * MESSAGE_BYTES);
+    let mut command = validator.command(vec![from_user, to_user, errors, message, notes], case.conditions.extra_time);
     command.files.extend([(INPUT, input), (ANSWER, answer)]);
     let (folder, before) = if validator.program.has_passes {
         passes::keep_feedback(case, &mut command);
@@ -82,14 +87,21 @@ pub fn has_ended_first(interactor: &Outcome, ruling: &Ruling) -> bool {
     }
 }
 
-/// The size of `nextpass.in`, as a text, if the validator has written that file.
+/// The size of `nextpass.in`, as a text, if the validator accepted and left that file. As in DOMjudge, the file means
+/// nothing after a rejection, because many validators create it before they read the output.
 fn next_input(validator: &Outcome) -> Option<&str> {
     notes(validator).find_map(|note| note.strip_prefix("nextpass.in")).map(str::trim)
 }
 
-/// The lines of descriptor 4.
+/// The lines of descriptor 4, up to the team message.
 fn notes(outcome: &Outcome) -> impl Iterator<Item = &str> {
-    outcome.messages.last().into_iter().flat_map(|text| text.lines())
+    outcome.messages.last().map_or("", String::as_str).lines().take_while(|line| *line != TEAM_MESSAGE)
+}
+
+fn team_message(outcome: &Outcome) -> String {
+    let lines = outcome.messages.last().map_or("", String::as_str).split_inclusive('\n');
+    let text: String = lines.skip(notes(outcome).count() + 1).collect();
+    readable(text.trim_end().as_bytes(), MESSAGE_BYTES).text
 }
 
 /// A file without a number, or one that may have been cut, counts as out of range.
@@ -104,6 +116,15 @@ fn reported(note: &str) -> Option<Reported> {
 }
 
 pub fn ruling(validator: &AdmittedProgram, outcome: &Outcome, scale: Scale) -> Ruling {
+    let ruling = decide(validator, outcome, scale);
+    if rulings::is_judge_failure(ruling.kind) {
+        ruling
+    } else {
+        Ruling { team_message: team_message(outcome), ..ruling }
+    }
+}
+
+fn decide(validator: &AdmittedProgram, outcome: &Outcome, scale: Scale) -> Ruling {
     let text = |number: usize| outcome.messages.get(number).map_or("", |text| cut(text, MESSAGE_BYTES).trim());
     let errors = text(0);
     let message = text(1);
@@ -112,19 +133,19 @@ pub fn ruling(validator: &AdmittedProgram, outcome: &Outcome, scale: Scale) -> R
     let numbers: Vec<Reported> = notes(outcome).filter_map(reported).filter(|_| has_worth).collect();
     let failed = |rule| rulings::of_failed_jury(outcome.end, rule);
     if let Some(size) = next_input(outcome) {
-        return match (outcome.end, size.parse()) {
+        return match size.parse() {
             // Only this shows that a problem which DOMjudge has exported has several passes.
             _ if !validator.has_passes => failed(
                 "It wrote nextpass.in, but the problem has only one pass. Add multi-pass to the type in problem.yaml.",
             ),
-            (ACCEPTED, Ok(input_bytes)) => {
+            Ok(input_bytes) => {
                 let validator = Box::new(FailedJury::of(validator, outcome));
                 Ruling {
                     next_pass: Some(NextPass { input_bytes, feedback: None, validator }),
                     ..Ruling::new(Kind::Accepted, either)
                 }
             }
-            _ => failed("With nextpass.in, which must be a file, it must exit with 42."),
+            Err(_) => failed("Its nextpass.in must be a file."),
         };
     }
     match (outcome.end, &numbers[..]) {

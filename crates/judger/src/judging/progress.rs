@@ -1,7 +1,7 @@
 //! What a job has achieved so far, which case comes next, and the finish that results from it.
 
 use judge_relay_judging::job::result::{
-    CaseResult, CheckerFailure, CompilerResult, EXPLANATIONS_MAX, Explanation, Finish, Kind,
+    CaseResult, CheckerFailure, CompilerResult, EXPLANATIONS_MAX, Explanation, Finish, Kind, TeamMessage,
 };
 use judge_relay_judging::job::{Explain, Job};
 use judge_relay_judging::problem::Policy;
@@ -16,7 +16,8 @@ use super::{checker_failure, compiler_message, cut, explained_cases};
 use crate::job::Role;
 use crate::languages::Hint;
 
-/// The messages of all cases together, so that a result stays far below the 10 MiB that the service takes.
+/// The messages of all cases together, so that a result stays far below the 10 MiB that the service takes. The team
+/// messages get as much again.
 const MESSAGES_BYTES_MAX: usize = 1 << 20;
 
 #[derive(Default)]
@@ -78,7 +79,15 @@ impl Progress {
 
     pub(super) fn add_case(&mut self, job: &Job, case: CaseResult, explanation: Option<Explanation>) {
         let name = job.cases.get(self.cases_done()).map(|case| case.name.clone()).unwrap_or_default();
-        let message = cut(&case.message, MESSAGES_BYTES_MAX / job.cases.len().max(1)).to_owned();
+        let share = MESSAGES_BYTES_MAX / job.cases.len().max(1);
+        let message = cut(&case.message, share).to_owned();
+        if !case.team_message.is_empty() {
+            self.finish.team_messages.push(TeamMessage {
+                case: self.cases_done() + 1,
+                public: job.cases.get(self.cases_done()).is_some_and(|case| case.is_public),
+                text: cut(&case.team_message, share).to_owned(),
+            });
+        }
         if !self.kinds.contains(&case.kind) {
             self.kinds.push(case.kind);
         }

@@ -27,6 +27,8 @@ const REJECTIONS: [&str; 7] = ["wa", "wrong", "incorrect", "fail", "partial", "p
 pub struct Ruling {
     pub kind: Kind,
     pub message: String,
+    /// What an ICPC validator wrote for the submitter.
+    pub team_message: String,
     /// Where a comparison has failed.
     pub difference: Option<Difference>,
     /// What the case earns although it is not accepted.
@@ -35,6 +37,8 @@ pub struct Ruling {
     pub number: Option<f64>,
     /// Set if the validator accepts this pass, and asks for another.
     pub next_pass: Option<NextPass>,
+    /// How many passes led to this ruling, in a multi-pass problem.
+    pub passes: Option<u32>,
     /// Set if a checker or interactor has failed.
     pub failed_jury: Option<Box<FailedJury>>,
 }
@@ -45,10 +49,12 @@ impl Ruling {
         Ruling {
             kind,
             message,
+            team_message: String::new(),
             difference: None,
             part: Credit::Nothing,
             number: None,
             next_pass: None,
+            passes: None,
             failed_jury: None,
         }
     }

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::cases::run_cases;
 use crate::harness::{Rig, Sandbox, plain, program, request, special, with};
-use crate::typed::SPIN;
+use crate::typed::{SPIN, job, jury};
 
 const CPU: &str = "/limit/runtime/cpuTime";
 const LANGUAGES: &str = "plaintext,shell";
@@ -13,7 +13,7 @@ const LANGUAGES: &str = "plaintext,shell";
 fn local() {
     run_cases(
         &Rig::new(Sandbox::Local, LANGUAGES, &[]),
-        &[&the_comparison, &validators, &interactors, &further_passes],
+        &[&the_comparison, &validators, &interactors, &further_passes, &team_messages],
     );
 }
 
@@ -21,7 +21,7 @@ fn local() {
 fn go_judge() {
     run_cases(
         &Rig::new(Sandbox::GoJudge, LANGUAGES, &[]),
-        &[&the_comparison, &validators, &interactors, &further_passes],
+        &[&the_comparison, &validators, &interactors, &further_passes, &team_messages],
     );
 }
 
@@ -98,13 +98,27 @@ fn interactors(rig: &Rig) {
 }
 
 fn further_passes(rig: &Rig) {
-    for code in [42, 43] {
-        let validator = icpc(shell(&format!(r#": >"$3nextpass.in"; exit {code}"#)), json!([]));
-        rig.expect_message(&special(plain(), validator.clone()), "SystemRuntimeError", "only one pass");
-        for user in ["exit 0", "exit 1"] {
-            let game = with(request(shell(user), &[("", "")]), "/judge/type", "interactive");
-            let game = with(game, "/judge/interactor", validator.clone());
-            rig.expect_message(&game, "SystemRuntimeError", "only one pass");
-        }
+    let validator = |code: u8| icpc(shell(&format!(r#": >"$3nextpass.in"; exit {code}"#)), json!([]));
+    rig.expect_message(&special(plain(), validator(42)), "SystemRuntimeError", "only one pass");
+    rig.expect(&special(plain(), validator(43)), "WrongAnswer");
+    for user in ["exit 0", "exit 1"] {
+        let game = with(request(shell(user), &[("", "")]), "/judge/type", "interactive");
+        rig.expect_message(&with(game, "/judge/interactor", validator(42)), "SystemRuntimeError", "only one pass");
     }
+}
+
+fn team_messages(rig: &Rig) {
+    // The message must not be mistaken for the wrapper's own notes.
+    let validator = r#"read output; [ $output = quiet ] && exit 42
+        printf 'nextpass.in 1\n%s\0%5000s.' $output >"$3teammessage.txt"; exit $output"#;
+    let job = job("shell", "cat", &[("42\n", ""), ("quiet\n", ""), ("43\n", ""), ("1\n", "")]);
+    let job =
+        with(with(job, "/check", json!({"checker": jury("icpc", "shell", validator)})), "/cases/0/is_public", true);
+    let result = rig.expect(&job, "Accepted Accepted WrongAnswer SystemRuntimeError");
+    assert!(!result.to_string().contains("nextpass"), "{result}");
+    let expected = json!([
+        {"case": 1, "public": true, "text": "nextpass.in 1\n42\u{fffd}"},
+        {"case": 3, "public": false, "text": "nextpass.in 1\n43\u{fffd}"},
+    ]);
+    assert_eq!(rig.finish(rig.submit(&job))["team_messages"], expected);
 }

@@ -23,7 +23,14 @@ const ADDS_ONE: &str = "read value; echo $((value + 1))";
 fn local() {
     run_cases(
         &Rig::new(Sandbox::Local, LANGUAGES, &[]),
-        &[&verdicts, &one_pass_too_many, &passes_share_no_file, &later_inputs_stay_secret, &refusals],
+        &[
+            &verdicts,
+            &a_rejection_ends_the_case,
+            &one_pass_too_many,
+            &passes_share_no_file,
+            &later_inputs_stay_secret,
+            &refusals,
+        ],
     );
 }
 
@@ -49,8 +56,17 @@ fn verdicts(rig: &Rig) {
         assert_eq!(message(ADDS_ONE, "Accepted"), "701 702 703");
         let second = |fault: &str| format!("read value; [ $value = 700 ] || {{ {fault}; }}; echo 701");
         assert_eq!(message(&second("echo wrong; exit"), "WrongAnswer"), "in pass 2: 701 wrong");
+        assert_eq!(rig.expect(&job(5, ADDS_ONE), "Accepted")["cases"][0]["passes"], 3);
         // The validator asks for a third pass, which must not hide the crash.
         assert!(message(&second("echo 702; exit 1"), "RuntimeError").as_str().unwrap().starts_with("in pass 2"));
+    }
+}
+
+fn a_rejection_ends_the_case(rig: &Rig) {
+    let opens_early = jury("icpc", "shell", r#": >"$3nextpass.in"; read output; exit 43"#);
+    rig.expect(&with(with_checker(2, "echo 1"), "/check/checker", opens_early.clone()), "WrongAnswer");
+    for (source, kind) in [("echo 1", "WrongAnswer"), ("exit 1", "RuntimeError")] {
+        rig.expect(&with(with_interactor(2, source), "/interactor", opens_early.clone()), kind);
     }
 }
 

@@ -38,6 +38,9 @@ pub struct Finish {
     /// They stand beside `result`, because clients get that, and these may show secret cases.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub explanations: Vec<Explanation>,
+    /// They stand beside `result` for the same reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub team_messages: Vec<TeamMessage>,
     /// The first one of the job. It stands beside `result` for the same reason.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checker_failure: Option<CheckerFailure>,
@@ -78,6 +81,22 @@ pub struct CaseResult {
     /// What the validator has given the case, for a grader.
     #[serde(skip)]
     pub number: Option<f64>,
+    /// How many passes the case took, in a multi-pass problem.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub passes: Option<u32>,
+    /// It's reported in [`Finish::team_messages`].
+    #[serde(skip)]
+    pub team_message: String,
+}
+
+/// What an ICPC validator wrote to `teammessage.txt` in one case. It can quote the program's output.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct TeamMessage {
+    /// The number of the case, from 1.
+    pub case: usize,
+    /// Whether the submitter may see this. Otherwise only operators may.
+    pub public: bool,
+    pub text: String,
 }
 
 fn as_mark<S: Serializer>(_: &Credit, serializer: S) -> Result<S::Ok, S::Error> {

@@ -54,6 +54,7 @@ pub fn text_of_details(details: &Details, table: Table) -> String {
     if details.cases.first().is_some_and(|case| !case.verdict.starts_with("compile_")) {
         paragraphs.push(cases(&details.cases, table));
     }
+    paragraphs.extend((1..).zip(&details.cases).filter_map(|(number, case)| team_message(number, case)));
     paragraphs.extend(details.explained().map(|(case, one)| explanation(case, one)));
     paragraphs.extend(details.sandbox.iter().map(|name| format!("sandbox: {}", visible::line(name))));
     paragraphs.iter().filter(|text| !text.is_empty()).flat_map(|text| ["\n\n", text.as_str()]).collect()
@@ -74,6 +75,14 @@ fn cases(cases: &[ReportedCase], table: Table) -> String {
         ]
     });
     table(&["case", "result", "ms", "wall ms", "KiB", ""], &rows.collect::<Vec<_>>())
+}
+
+fn team_message(number: usize, case: &ReportedCase) -> Option<String> {
+    let text = case.team_message.clone()?;
+    let name = case.name.clone().unwrap_or_else(|| number.to_string());
+    let remark = if case.is_team_message_secret { ", hidden from contestants" } else { "" };
+    let message = excerpt("message for the submitter", "beginning", &Excerpt { text, truncated: false });
+    Some(format!("case {}{remark}\n{message}", visible::line(&name)))
 }
 
 fn explanation(case: &ReportedCase, explanation: &Explanation) -> String {

@@ -32,6 +32,7 @@ pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Op
     // Rounded up, like the submission's own figures.
     let whole = |value: &Option<serde_json::Number>| Some(value.as_ref()?.as_f64()?.ceil() as i64);
     let has_messages = cases.iter().any(|case| message(case).is_some());
+    let has_team_messages = cases.iter().any(|case| case.team_message.is_some());
     let version = judging.and_then(|judging| judging.problem_version_id);
     let has_wall_times = cases.iter().any(|case| case.wall_time.is_some());
     let head = |label, limit: Option<i64>, unit: fn(Option<i64>) -> String| {
@@ -50,6 +51,7 @@ pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Op
                     (head(L::Memory, judging.and_then(|judging| judging.memory_limit_bytes), mebibytes))
                     @if has_wall_times { th.number { (context.label(L::CaseWallTime)) } }
                     @if has_messages { th { (context.label(L::Message)) } }
+                    @if has_team_messages { th { (context.label(L::TeamMessage)) } }
                 } }
                 tbody { @for (at, case) in cases.iter().enumerate() {
                     @let result = case.verdict;
@@ -68,11 +70,19 @@ pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Op
                             td.number { (milliseconds(wall_time.map(u64::cast_signed))) }
                         }
                         @if has_messages { td.code { (message(case).unwrap_or_default()) } }
+                        @if has_team_messages { td.code { (team_message(context, case)) } }
                     }
                 } }
             } }
         }
     }
+}
+
+fn team_message(context: &PageContext, case: &ReportedCase) -> Markup {
+    html! { @if let Some(text) = &case.team_message {
+        (verbatim(text))
+        @if case.is_team_message_secret { small.below { (context.label(L::SecretCase)) } }
+    } }
 }
 
 fn number_and_name(number: usize, case: &ReportedCase) -> Markup {

@@ -32,7 +32,7 @@ if [ -f judge-relay-earlier-feedback ]; then
 fi
 after_jury() {
     cd feedback || exit 126
-    [ ! -e nextpass.in ] || tar -c -h -f ../judge-relay-feedback . || exit 126
+    [ $code != 42 ] || [ ! -e nextpass.in ] || tar -c -h -f ../judge-relay-feedback . || exit 126
     [ ! -s judgemessage.txt ] || { tail -c 1024 judgemessage.txt >&3; rm judgemessage.txt; }
 }
 "#;
@@ -82,6 +82,7 @@ pub async fn run(
             Some(next) => outcome.ruling = too_many(next, most),
             None => {}
         }
+        outcome.ruling.passes = Some(number);
         outcome.run.cpu = slowest;
         outcome.run.memory = largest;
         if number > 1 {

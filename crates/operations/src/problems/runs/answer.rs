@@ -90,6 +90,10 @@ pub struct RunCase {
     pub difference: Option<Difference>,
     /// The message of the judger or the checker.
     pub message: Option<String>,
+    /// What an ICPC validator wrote to `teammessage.txt`, up to 1 KiB.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub team_message: Option<String>,
     /// CPU time.
     pub time_ms: u64,
     pub wall_time_ms: u64,
@@ -150,6 +154,7 @@ fn cases_of(details: &Details) -> Vec<RunCase> {
             limit: case.limit,
             difference: explanation.difference,
             message: case.extra_message,
+            team_message: case.team_message,
             time_ms: whole(case.time),
             wall_time_ms: case.wall_time.unwrap_or_default(),
             memory_bytes: whole(case.memory),

@@ -76,6 +76,8 @@ fn secret_case(index: usize, verdict: &'static str) -> ReportedCase {
         memory: None,
         limit: None,
         extra_message: None,
+        team_message: None,
+        is_team_message_secret: false,
     }
 }
 
@@ -97,9 +99,7 @@ fn secret_file_names(version: &Version) -> impl Iterator<Item = &str> {
 
 /// A program can print the files beside it, a traceback quotes them, and a checker's message quotes the output.
 fn remove_output(details: &mut Details) {
-    for case in &mut details.cases {
-        case.extra_message = None;
-    }
+    details.cases.iter_mut().for_each(ReportedCase::remove_messages);
     for explanation in &mut details.explanations {
         explanation.output = None;
         explanation.difference = None;

@@ -1,6 +1,6 @@
 //! The details of a verdict, read from the judge's report, and who may see which of them.
 
-use judge_relay_judging::job::result::{CheckerFailure, EXPLANATIONS_MAX, ExceededLimit, Explanation};
+use judge_relay_judging::job::result::{CheckerFailure, EXPLANATIONS_MAX, ExceededLimit, Explanation, TeamMessage};
 use judge_relay_store::reports::journey::Journey;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -51,6 +51,9 @@ impl Details {
     /// Removes what only operators may see.
     pub fn remove_secrets(&mut self) {
         self.explanations.retain(|explanation| explanation.public);
+        for case in self.cases.iter_mut().filter(|case| case.is_team_message_secret) {
+            case.team_message = None;
+        }
         self.sandbox = None;
         self.checker_failure = None;
     }
@@ -59,7 +62,7 @@ impl Details {
     pub fn remove_messages(&mut self) {
         self.compile_message = None;
         self.explanations.clear();
-        self.cases.iter_mut().for_each(|case| case.extra_message = None);
+        self.cases.iter_mut().for_each(ReportedCase::remove_messages);
     }
 
     /// Gives the cases of a submission's current verdict the names that they have in the uploaded problem.
@@ -90,6 +93,12 @@ pub struct ReportedCase {
     pub memory: Option<serde_json::Number>,
     /// The judge's message.
     pub extra_message: Option<String>,
+    /// What an ICPC validator wrote to `teammessage.txt`, up to 1 KiB. For a secret case, only operators get it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub team_message: Option<String>,
+    #[serde(skip)]
+    pub is_team_message_secret: bool,
     /// Its name. It is left out only if heng-controller or an older judger has judged the long form.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -107,6 +116,13 @@ pub struct ReportedCase {
     pub limit: Option<ExceededLimit>,
 }
 
+impl ReportedCase {
+    pub fn remove_messages(&mut self) {
+        self.extra_message = None;
+        self.team_message = None;
+    }
+}
+
 fn reported_cases(report: &Value) -> Vec<ReportedCase> {
     let text = |value: &Value| value.as_str().map(str::to_owned);
     let reported = |(index, case): (usize, &Value)| ReportedCase {
@@ -114,12 +130,23 @@ fn reported_cases(report: &Value) -> Vec<ReportedCase> {
         time: case["time"].as_number().cloned(),
         memory: case["memory"].as_number().cloned(),
         extra_message: text(&case["extraMessage"]),
+        team_message: None,
+        is_team_message_secret: false,
         name: text(&report["case_names"][index]).or_else(|| text(&case["name"])),
         verdict: case_result(case["kind"].as_str().unwrap_or_default()),
         wall_time: case["wallTime"].as_u64(),
         limit: ExceededLimit::ALL.into_iter().find(|limit| case["limit"] == limit.as_str()),
     };
-    report["result"]["cases"].as_array().into_iter().flatten().enumerate().map(reported).collect()
+    let mut cases =
+        Vec::from_iter(report["result"]["cases"].as_array().into_iter().flatten().enumerate().map(reported));
+    let team_messages = report["team_messages"].as_array().into_iter().flatten();
+    for message in team_messages.filter_map(|one| TeamMessage::deserialize(one).ok()) {
+        if let Some(case) = message.case.checked_sub(1).and_then(|index| cases.get_mut(index)) {
+            case.team_message = Some(message.text);
+            case.is_team_message_secret = !message.public;
+        }
+    }
+    cases
 }
 
 #[cfg(test)]
