@@ -11,9 +11,6 @@ use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::parts::{Button, number, time, verbatim, verdict};
 
-/// Long enough for all problems of a contest to be verified at once, in one slot.
-const TIMEOUT_SECONDS: u32 = 3_600;
-
 pub(super) async fn section(
     context: &PageContext,
     shown: &ProblemVersion,
@@ -26,7 +23,6 @@ pub(super) async fn section(
     let is_open = newest.as_ref().is_some_and(|verification| !verification.finished);
     let options = html! {
         input type="hidden" name="derive_time_limit" value=(shown.time_limit_guessed) data-kind="json" data-default;
-        input type="hidden" name="timeout_seconds" value=(TIMEOUT_SECONDS) data-kind="json" data-default;
         label.check {
             input type="checkbox" name="pypy" value="true" data-kind="json";
             span { (context.label(L::VerifyWithPypy)) }

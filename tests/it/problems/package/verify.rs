@@ -78,6 +78,8 @@ async fn limits_points_and_warnings() {
             &a_part_of_the_points_gives_a_limit,
             &the_checker_gets_an_empty_output,
             &a_grader_scores_several_passes,
+            &a_second_pass_must_be_reached,
+            &the_worst_case_decides_in_legacy_packages,
             &a_manager_talks_to_two_processes,
         ],
     )
@@ -218,11 +220,16 @@ async fn a_part_of_the_points_gives_a_limit(service: &TestApp<Processes>) {
     }
 }
 
+async fn verification(service: &TestApp<Processes>, id: &str, files: &str, time_limit_ms: u32) -> Value {
+    let folder = folder(&files_of(files.as_bytes()));
+    let time_limit = format!("--time-limit-ms={time_limit_ms}");
+    problems(service, &["upload", id, folder.path().to_str().unwrap(), &time_limit]).await;
+    problems(service, &["verify", id]).await
+}
+
 /// The verdict and score of each solution, and the warnings.
 async fn verified(service: &TestApp<Processes>, id: &str, files: &str) -> Value {
-    let folder = folder(&files_of(files.as_bytes()));
-    problems(service, &["upload", id, folder.path().to_str().unwrap(), "--time-limit-ms=9000"]).await;
-    let report = problems(service, &["verify", id]).await;
+    let report = verification(service, id, files, 9000).await;
     let solutions = report["solutions"].as_array().unwrap().iter();
     json!([Vec::from_iter(solutions.map(|one| [&one["verdict"], &one["score"]])), report["warnings"]])
 }
@@ -237,6 +244,46 @@ async fn a_grader_scores_several_passes(service: &TestApp<Processes>) {
                  @submissions/accepted/a.py\nprint(2 * int(input()))\n\
                  @submissions/partially_accepted/b.py\nprint(1 + int(input()))\n";
     assert_eq!(verified(service, "passes", files).await, json!([[["accepted", 40.0], ["wrong_answer", 30.0]], []]));
+}
+
+async fn a_second_pass_must_be_reached(service: &TestApp<Processes>) {
+    for (cases_with_two_passes, passes) in [("[]", false), ("['2']", true)] {
+        let files = format!(
+            "@problem.yaml\nvalidation: custom multi-pass\n@submissions/accepted/a.py\n\
+             @data/secret/1.in\n1\n@data/secret/1.ans\n@data/secret/2.in\n2\n@data/secret/2.ans\n\
+             @output_validators/v.py\nimport sys\n\
+             if open(sys.argv[1]).read().strip() in {cases_with_two_passes}: open(sys.argv[3] + 'nextpass.in', 'w')\n\
+             exit(42)\n"
+        );
+        let report = verification(service, "one-pass", &files, 9000).await;
+        assert_eq!(report["solutions"][0]["agrees"], true, "{report:#}");
+        assert_eq!(report["passed"], passes, "{report:#}");
+        assert_eq!(report["warnings"].to_string().contains("second pass"), !passes, "{report:#}");
+    }
+}
+
+async fn the_worst_case_decides_in_legacy_packages(service: &TestApp<Processes>) {
+    let crashes_later = "print(0 // (int(input()) - 2))";
+    let files = format!(
+        "@data/secret/1.in\n1\n@data/secret/1.ans\n1\n@data/secret/2.in\n2\n@data/secret/2.ans\n2\n\
+         @submissions/run_time_error/a.py\n{crashes_later}\n\
+         @submissions/time_limit_exceeded/a.py\nif input() == '2':\n    while True: pass\n\
+         @submissions/wrong_answer/a.py\n{crashes_later}\n"
+    );
+    let first = json!(["wrong_answer", "secret/1"]);
+    let crash = json!(["runtime_error", "secret/2"]);
+    let timeout = json!(["time_limit_exceeded", "secret/2"]);
+    for (format, expected) in [
+        ("legacy", json!([[crash, true], [timeout, true], [crash, false]])),
+        ("2025-09", json!([[first, false], [first, false], [first, true]])),
+    ] {
+        let files = format!("{files}@problem.yaml\nproblem_format_version: {format}\n");
+        let report = verification(service, format, &files, 1000).await;
+        let solutions = report["solutions"].as_array().unwrap().iter();
+        let outcomes: Value =
+            solutions.map(|one| json!([[one["verdict"], one["failing_case"]], one["agrees"]])).collect();
+        assert_eq!(outcomes, expected, "{report:#}");
+    }
 }
 
 async fn a_manager_talks_to_two_processes(service: &TestApp<Processes>) {

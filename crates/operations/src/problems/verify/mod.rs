@@ -26,7 +26,8 @@ use crate::delivery::lanes;
 use crate::{OperationError, Outcome, Session, command};
 
 pub const DEFAULT_LANE: &str = "rejudge";
-pub const DEFAULT_TIMEOUT_SECONDS: i32 = 600;
+/// Long enough for slow solutions to run on every case, or for a whole contest to be verified in one slot.
+pub const DEFAULT_TIMEOUT_SECONDS: i32 = 3_600;
 
 command! {
     /// How a problem is verified.
@@ -40,7 +41,7 @@ command! {
         pub pypy: Option<bool>,
         /// The lane in which the solutions wait; `rejudge` by default.
         pub lane: Option<String>,
-        /// Solutions that have no verdict after this time get none; 600 by default.
+        /// Solutions that have no verdict after this time get none; 3600 by default.
         #[schema(minimum = 0)]
         pub timeout_seconds: Option<i32>,
     }

@@ -14,6 +14,10 @@ use super::plan::{Plan, Stage};
 use super::time_limit;
 use super::trials::Trial;
 
+const NO_SECOND_PASS: &str = "the verification fails, because no accepted solution reached a second pass. The \
+                              validator never wrote nextpass.in, so wrong programs could pass; check whether it needs \
+                              a macro such as DOMJUDGE";
+
 /// The progress and the result of verifying one version of a problem.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Verification {
@@ -36,7 +40,8 @@ pub struct Verification {
     /// The limit that follows from the accepted solutions. The others are judged with it.
     pub derived_time_limit_ms: Option<u32>,
     pub warnings: Vec<String>,
-    /// It has finished, there are solutions, and all agree. With `checker_only`: all programs have compiled.
+    /// It has finished, there are solutions, and all agree. In a multi-pass problem, an accepted solution must also
+    /// have reached a second pass. With `checker_only`: all programs have compiled.
     pub passed: bool,
     /// Whether it tries to derive a time limit.
     #[serde(skip)]
@@ -75,11 +80,13 @@ impl Verification {
         report.add_accepted();
         report.warnings.extend(plan.warnings.iter().cloned());
         report.warnings.extend(row.failure.iter().map(|why| format!("the verification ended early: {why}")));
+        let lacks_second_pass = row.is_finished && lacks_second_pass(plan);
+        report.warnings.extend(lacks_second_pass.then(|| NO_SECOND_PASS.to_owned()));
         let is_right = if row.is_checker_only {
             plan.in_stage(Stage::Compile).count() == version.definition.jury_programs().count()
                 && checker::has_compiled(version, plan)
         } else {
-            !report.solutions.is_empty() && report.solutions.iter().all(|trial| trial.agrees)
+            !report.solutions.is_empty() && report.solutions.iter().all(|trial| trial.agrees) && !lacks_second_pass
         };
         report.passed = is_right && row.is_finished && row.failure.is_none();
         report
@@ -133,4 +140,11 @@ impl Verification {
         }
         self.slowest_accepted = accepted.max_by_key(share).cloned();
     }
+}
+
+/// Whether the accepted solutions of a multi-pass problem passed every case in a single pass.
+fn lacks_second_pass(plan: &Plan) -> bool {
+    let solutions = plan.in_stage(Stage::Measure).chain(plan.in_stage(Stage::Solutions));
+    let accepted = solutions.filter(|entry| entry.label == Label::Accepted).filter_map(|entry| entry.ending.as_ref());
+    accepted.filter(|ending| ending.trial.agrees).filter_map(|ending| ending.most_passes).max() == Some(1)
 }

@@ -1,6 +1,6 @@
 //! One step of a verification: it records the trials that have ended, or submits further ones.
 
-use judge_relay_judging::problem::{Definition, TIME_MS};
+use judge_relay_judging::problem::{Definition, Policy, TIME_MS};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::StoreError;
@@ -84,7 +84,7 @@ async fn record_endings(
         let failure = failures.remove(&id).map(|message| checker::with_file_name(version, &message));
         if failure.is_some() || row.is_overdue || !matches!(state, Some(State::Pending | State::Judging)) {
             let definition = rules(version, plan, entry.stage);
-            let mut ending = Ending::read(session, &definition, entry, SubmissionId(id), failure).await?;
+            let mut ending = Ending::read(session, version, &definition, entry, SubmissionId(id), failure).await?;
             if row.is_overdue && state == Some(State::Cancelled) {
                 ending.trial.message = Some(HAD_NO_TURN.to_owned());
             }
@@ -152,10 +152,16 @@ fn rules(version: &Version, plan: &Plan, stage: Stage) -> Definition {
     match stage {
         Stage::Compile => checker::rules_of_compilation(stored),
         Stage::Measure => time_limit::applied(stored, *TIME_MS.end()),
-        Stage::Solutions => match time_limit::derived(plan, stored) {
-            Some(Ok(time_ms)) => time_limit::applied(stored, time_ms),
-            _ => stored.clone(),
-        },
+        Stage::Solutions => {
+            let mut rules = match time_limit::derived(plan, stored) {
+                Some(Ok(time_ms)) => time_limit::applied(stored, time_ms),
+                _ => stored.clone(),
+            };
+            if plan.in_stage(stage).any(|entry| entry.is_decided_by_worst_case(version)) {
+                rules.policy = Policy::All;
+            }
+            rules
+        }
         Stage::Answer => checker::rules_of_output(stored, 0),
         Stage::EmptyOutput => {
             checker::rules_of_output(stored, plan.in_stage(stage).map(|entry| entry.index).max().unwrap_or(0))

@@ -4,6 +4,7 @@ use judge_relay_judging::problem::scoring::Points;
 use judge_relay_judging::problem::{CheckerPoints, Definition, Label};
 use judge_relay_protocol::heng::result::{CasesDecision, parse_finish};
 use judge_relay_protocol::{SubmissionId, Verdict};
+use judge_relay_store::problems::Version;
 use judge_relay_store::reports::journey;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -12,6 +13,7 @@ use utoipa::ToSchema;
 use super::plan::{Entry, Stage};
 use crate::events::payloads::Details;
 use crate::reports::submissions::current_status::current_status;
+use crate::reports::submissions::details::ReportedCase;
 use crate::{OperationError, Outcome, Session};
 
 /// What became of one solution.
@@ -21,7 +23,7 @@ pub struct Trial {
     pub path: String,
     pub language: String,
     pub expected: Label,
-    /// That of the first failing case, whatever order of verdicts the tenant has. Null if the judge gave none.
+    /// The verdict of `failing_case`, whatever order of verdicts the tenant has. Null if the judge gave none.
     #[schema(value_type = Option<String>, example = "accepted")]
     pub verdict: Option<Verdict>,
     /// Null for a pass-fail problem, as is the maximum.
@@ -30,6 +32,7 @@ pub struct Trial {
     #[schema(value_type = Option<f64>)]
     pub max_score: Option<Points>,
     pub agrees: bool,
+    /// The first failing case. For a wrong solution of a legacy ICPC package, it's the first of the worst failures.
     pub failing_case: Option<String>,
     /// The longest time of a case.
     pub time_ms: Option<i64>,
@@ -51,6 +54,9 @@ pub struct Ending {
     /// Each case was accepted, or earned a part of its points.
     pub has_passed_all_cases: bool,
     pub has_checker_failed: bool,
+    /// The most passes that any case took. `None` unless the judger counted them.
+    #[serde(default)]
+    pub most_passes: Option<u64>,
     /// The compiler's message, or the interpreter's about a syntax error. Only kept for a checker or interactor.
     pub compile_message: Option<String>,
 }
@@ -58,6 +64,7 @@ pub struct Ending {
 impl Ending {
     pub async fn read(
         session: Session<'_>,
+        version: &Version,
         definition: &Definition,
         entry: &Entry,
         id: SubmissionId,
@@ -77,12 +84,14 @@ impl Ending {
         let is_last_accepted = cases.get(entry.index).is_some_and(|case| case.kind.as_deref() == Some("Accepted"));
         let accepts_empty = entry.stage == Stage::EmptyOutput && is_last_accepted;
         let verdict = verdict.map(|first| if accepts_empty { Verdict::Accepted } else { first });
+        let worst = worst_case(&cases).filter(|_| verdict.is_some() && entry.is_decided_by_worst_case(version));
+        let verdict = worst.map(|(_, verdict)| verdict).or(verdict);
+        let first_failing = cases.iter().position(|case| case.kind.as_deref() != Some("Accepted"));
+        let failing_index = worst.map(|(index, _)| index).or(first_failing);
         let compile_message = compile_message.filter(|text| !text.trim().is_empty());
-        let failing_number = cases.iter().position(|case| case.kind.as_deref() != Some("Accepted")).map(|at| at + 1);
-        let explanation = explanations.into_iter().find(|explanation| Some(explanation.case) == failing_number);
+        let explanation = explanations.into_iter().find(|one| Some(one.case) == failing_index.map(|index| index + 1));
         let has_checker_failed = checker_failure.is_some();
-        let mut named_cases = definition.cases.iter().zip(cases);
-        let failing = named_cases.find(|(_, case)| case.kind.as_deref() != Some("Accepted"));
+        let failing = failing_index.and_then(|index| definition.cases.iter().zip(cases).nth(index));
         let (failing_case, message) = match (verdict, failing) {
             (None, _) if has_checker_failed => (None, checker_failure),
             (None, _) => (None, Some(format!("it was held by {}", current_status(&journey).holder))),
@@ -118,8 +127,20 @@ impl Ending {
             submission_id: id,
         };
         let compile_message = compile_message.filter(|_| entry.stage == Stage::Compile);
-        Ok(Ending { trial, has_passed_all_cases, has_checker_failed, compile_message })
+        let most_passes = most_passes(&report);
+        Ok(Ending { trial, has_passed_all_cases, has_checker_failed, most_passes, compile_message })
     }
+}
+
+/// The index and the verdict of the first case with the most severe failure.
+fn worst_case(cases: &[ReportedCase]) -> Option<(usize, Verdict)> {
+    let verdicts = || cases.iter().enumerate().filter_map(|(index, case)| Some((index, case.verdict.parse().ok()?)));
+    let worst_first = [Label::RunTimeError, Label::TimeLimitExceeded, Label::WrongAnswer];
+    worst_first.into_iter().find_map(|label| verdicts().find(|(_, verdict)| label.agrees_with(*verdict)))
+}
+
+fn most_passes(report: &Value) -> Option<u64> {
+    report["result"]["cases"].as_array()?.iter().filter_map(|case| case["passes"].as_u64()).max()
 }
 
 fn has_credit_in_all_cases(report: &Value) -> bool {
