@@ -153,10 +153,8 @@ fn closed_pipes(rig: &Rig) {
 
     // Only the second process is told that its input has ended, and the first one's pipes are never opened.
     let only_second = r#"echo 1 >"$4"; read value <"$3"; echo $value"#;
-    rig.expect(
-        &with(managed(2, "cat >/dev/null; echo 1", ""), "/manager/program", jury("cms", "shell", only_second)),
-        "Accepted",
-    );
+    let job = managed(2, "cat >/dev/null; echo 1", "");
+    rig.expect(&with(job, "/manager/program", jury("cms", "shell", only_second)), "Accepted");
 }
 
 /// The manager fails only in the first run, which it recognizes by the script's argument for the hidden time.

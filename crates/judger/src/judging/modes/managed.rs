@@ -46,6 +46,30 @@ struct Ended {
     ruling: Ruling,
 }
 
+impl Ended {
+    fn gives_points(&self) -> bool {
+        self.ruling.kind == Kind::Accepted || self.ruling.part != Credit::Nothing
+    }
+
+    /// The manager's time lasts far beyond that of the processes, so it's the one that kept them waiting.
+    fn has_manager_hung(&self) -> bool {
+        self.manager.end == End::WallLimit && self.manager.cpu < self.manager.wall / 2
+    }
+
+    /// The processes whose time and failure count. A process may fail in any way once its input has ended, so that
+    /// counts only against points.
+    fn counted(&self) -> impl Iterator<Item = usize> {
+        (0..self.runs.len()).filter(|index| {
+            self.gives_points() || self.events.ended_first.contains(index) || self.runs[*index].end == End::Exited(0)
+        })
+    }
+
+    fn failure_of(&self, index: usize, user: &AdmittedProgram) -> Option<(usize, Ruling)> {
+        let run = self.runs.get(index).filter(|run| !self.has_manager_hung() || run.end != End::WallLimit)?;
+        Some((index, rulings::of_user(user, run)?))
+    }
+}
+
 /// What `named_pipes.bash` saw while the manager was running. Processes are named by their index.
 #[derive(Debug, Default, PartialEq)]
 struct Events {
@@ -90,44 +114,31 @@ pub async fn run<'a>(
 }
 
 impl Managed<'_> {
-    async fn judge(&self, ended: Ended) -> Result<CaseOutcome, SandboxError> {
-        let Ended { runs, events, manager, ruling } = &ended;
-        // The manager's time lasts far beyond that of the processes, so it is the one that keeps them waiting.
-        let has_hung = manager.end == End::WallLimit && manager.cpu < manager.wall / 2;
-        let failure_of = |index: usize| {
-            let run = runs.get(index).filter(|run| !has_hung || run.end != End::WallLimit)?;
-            Some((index, rulings::of_user(self.case.user.program, run)?))
-        };
-        // A process may fail in any way once its input has ended. That counts only against points.
-        let counts = |index: &usize| {
-            gives_points(ruling) || events.ended_first.contains(index) || runs[*index].end == End::Exited(0)
-        };
-        let mut failure = (0..runs.len()).filter(counts).find_map(failure_of);
-        let cpu: Duration = (0..runs.len()).filter(counts).map(|index| runs[index].cpu).sum();
-        let mut symptom = rulings::symptom_of_jury(self.manager.program, manager).filter(|_| !gives_points(ruling));
-        let mut own_ruling = None;
+    async fn judge(&self, mut ended: Ended) -> Result<CaseOutcome, SandboxError> {
+        let user = self.case.user.program;
+        let mut failure = ended.counted().find_map(|index| ended.failure_of(index, user));
+        let cpu: Duration = ended.counted().map(|index| ended.runs[index].cpu).sum();
+        let mut symptom =
+            rulings::symptom_of_jury(self.manager.program, &ended.manager).filter(|_| !ended.gives_points());
 
-        if failure.is_none() && cpu > runs[0].limits.cpu {
+        if failure.is_none() && cpu > ended.runs[0].limits.cpu {
             symptom = None;
-            own_ruling = Some(Ruling::new(Kind::TimeLimitExceeded, "the processes together exceeded the time limit"));
+            ended.ruling = Ruling::new(Kind::TimeLimitExceeded, "the processes together exceeded the time limit");
         } else if failure.is_none() {
-            let has_failed = rulings::is_judge_failure(ruling.kind);
-            let has_left_early = has_failed && !has_hung && self.was_manager_waiting(&ended).await?;
-            if has_left_early {
+            if rulings::is_judge_failure(ended.ruling.kind) && self.was_manager_waiting(&ended).await? {
                 symptom = Some(Symptom::EarlyExit { has_other_processes: self.processes > 1 });
-                own_ruling = Some(Ruling::new(Kind::WrongAnswer, ENDED_EARLY));
+                ended.ruling = Ruling::new(Kind::WrongAnswer, ENDED_EARLY);
             }
-            // The manager isn't at fault, so a process that read its whole input is still held to its limits.
-            if has_left_early || !has_failed {
-                for (index, late) in events.ended.iter().copied().filter_map(failure_of) {
-                    symptom = Symptom::stronger(Symptom::of_end(&runs[index]), symptom);
+            // Unless the manager is at fault, a process is still held to its limits after its input has ended.
+            if !rulings::is_judge_failure(ended.ruling.kind) {
+                for (index, late) in ended.events.ended.iter().filter_map(|index| ended.failure_of(*index, user)) {
+                    symptom = Symptom::stronger(Symptom::of_end(&ended.runs[index]), symptom);
                     failure = failure.or((late.kind != Kind::RuntimeError).then_some((index, late)));
                 }
             }
         }
 
-        let Ended { mut runs, manager, ruling, .. } = ended;
-        let mut ruling = own_ruling.unwrap_or(ruling);
+        let Ended { mut runs, manager, mut ruling, .. } = ended;
         let memory = runs.iter().map(|run| run.memory).sum();
         let mut run = runs.swap_remove(failure.as_ref().map_or(0, |(index, _)| *index));
         if let Some((index, failure)) = failure {
@@ -159,7 +170,7 @@ impl Managed<'_> {
     /// two apart, the case is rerun, and the end of each output is hidden until well after the time of the failure. A
     /// manager with a bug fails before then or not at all. One that needs a reply sits idle, and then gives no points.
     async fn was_manager_waiting(&self, first: &Ended) -> Result<bool, SandboxError> {
-        if first.events.ended.is_empty() {
+        if first.events.ended.is_empty() || first.has_manager_hung() {
             return Ok(false);
         }
         // A manager that spins at the end of an output would otherwise use up its long time limit again.
@@ -171,7 +182,7 @@ impl Managed<'_> {
             manager.limits.cpu = manager.limits.cpu.min(time);
         }
         let again = self.talk(&commands).await?;
-        Ok(again.events.has_waited && !gives_points(&again.ruling))
+        Ok(again.events.has_waited && !again.gives_points())
     }
 
     async fn talk(&self, commands: &[Command<'_>]) -> Result<Ended, SandboxError> {
@@ -233,10 +244,6 @@ impl Managed<'_> {
 /// The lesser of a process's limit and its share of the memory of so many slots.
 fn memory_of_process(limit: u64, processes: u32, slots: usize) -> u64 {
     limit.min(slots as u64 * u64::from(SLOT_MEMORY_MIB) * MIB / u64::from(processes))
-}
-
-fn gives_points(ruling: &Ruling) -> bool {
-    ruling.kind == Kind::Accepted || ruling.part != Credit::Nothing
 }
 
 #[cfg(test)]
