@@ -3,6 +3,7 @@
 //! There is no I/O, async, clock or randomness here, and nothing about how work is delivered.
 
 pub mod coding_declaration;
+pub mod java_outline;
 pub mod job;
 pub mod languages;
 pub mod named;

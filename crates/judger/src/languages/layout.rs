@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use judge_relay_judging::java_outline::{self, Outline};
 use judge_relay_judging::job::File;
 use judge_relay_judging::job::notes::{self, LEFT_OUT};
 use judge_relay_judging::languages::extension_of;
@@ -12,7 +13,6 @@ use judge_relay_judging::tokenizer;
 use judge_relay_judging::tokenizer::imports::c_includes;
 use serde_json::Value;
 
-use super::java::outline::{self, Outline};
 use super::javascript::modules;
 use super::python::imports;
 
@@ -190,7 +190,7 @@ impl Surroundings<'_> {
         let outline = if self.language == "java" { Outline::read(text) } else { Outline::default() };
         let is_misnamed = match outline.public_class() {
             Some(class) => name(path) != format!("{class}.java"),
-            None => outline.is_compact && outline::class_of_file(path).is_none(),
+            None => outline.is_compact && java_outline::class_of_file(path).is_none(),
         };
         let is_taken = self.names_in_search(path, path).any(|name| self.has(name));
         !is_loaded_by_name && !is_misnamed && !is_taken
@@ -256,7 +256,7 @@ impl Surroundings<'_> {
     fn has_class(&self, path: &str, text: &str) -> bool {
         let class = name(path).strip_suffix(".java").filter(|_| self.language == "java");
         let Some((class, included)) = class.zip(self.included) else { return false };
-        outline::is_included(included, Outline::read(text).package.as_deref(), class)
+        java_outline::is_included(included, Outline::read(text).package.as_deref(), class)
     }
 }
 

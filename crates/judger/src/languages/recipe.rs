@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use judge_relay_judging::java_outline::Outline;
 use judge_relay_judging::job::{Defaults, File, Program};
 use judge_relay_judging::problem::further_files::{is_source, looks_like_option};
 use judge_relay_judging::problem::stored::LanguageOptions;
@@ -123,6 +124,16 @@ pub struct ClassNames {
 impl ClassNames {
     pub fn both(class: &str) -> ClassNames {
         ClassNames { main: class.to_owned(), file: class.to_owned() }
+    }
+
+    /// What comes from the source has only letters, digits, `_` and `.`, so it is safe in a shell command.
+    pub fn of(outline: &Outline<'_>, main_class: &str) -> ClassNames {
+        let main = match &outline.package {
+            Some(package) if !main_class.contains('.') => format!("{package}.{main_class}"),
+            _ => main_class.to_owned(),
+        };
+        let file = outline.public_class().unwrap_or(main_class);
+        ClassNames { main, file: file.to_owned() }
     }
 }
 

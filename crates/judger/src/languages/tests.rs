@@ -1,12 +1,13 @@
 //! The names that the judger finds in a source, and its changes for a driver.
 
+use judge_relay_judging::java_outline::Outline;
 use judge_relay_judging::job::File;
 use judge_relay_judging::problem::{FileHash, Included};
 
 use super::adaptation::{Adaptation, Sources};
 use super::c::main_function;
-use super::java::outline::Outline;
 use super::java::package::in_drivers_package;
+use super::recipe::ClassNames;
 
 /// The class to start, and the name of the file. `MAIN` stands for the method.
 fn names(source: &str) -> [String; 2] {
@@ -14,7 +15,7 @@ fn names(source: &str) -> [String; 2] {
     let outline = Outline::read(&source);
     let class = outline.main_class("Main");
     assert!(class == "Main" || outline.declares(class));
-    let names = outline.names(class);
+    let names = ClassNames::of(&outline, class);
     [names.main, names.file]
 }
 

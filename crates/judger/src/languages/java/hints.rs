@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use judge_relay_judging::java_outline::Outline;
 use judge_relay_judging::tokenizer::{self, is_in_word};
 
-use super::outline::Outline;
 use crate::languages::Hint;
 
 /// The classes of `java.lang`, `java.util` and `java.io` whose names students also choose.

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use judge_relay_judging::java_outline::Outline;
 use judge_relay_judging::problem::further_files::{folders_of, is_source};
 use judge_relay_judging::tokenizer;
 
-use super::outline::Outline;
 use crate::languages::layout::folder;
 
 const VARIABLE: &str = "CLASSPATH=";

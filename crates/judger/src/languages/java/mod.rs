@@ -2,12 +2,11 @@
 
 mod hints;
 pub mod libraries;
-pub mod outline;
 pub mod package;
 
+use judge_relay_judging::java_outline::{Outline, class_of_file};
 use judge_relay_judging::job::Defaults;
 
-use self::outline::{Outline, class_of_file};
 use super::adaptation::{Adaptation, Sources};
 use super::hints::Scanned;
 use super::layout::Layout;
@@ -32,11 +31,11 @@ impl Specifics for Java {
         }
         let outline = Outline::read(request.text);
         if let Some(class) = request.layout.filter(|_| outline.is_compact).and_then(|one| class_of_file(&one.source)) {
-            return outline.names(class);
+            return ClassNames::of(&outline, class);
         }
         let is_given = request.options.get(CLASS_OPTION).is_some_and(|given| given == class);
         // The command line passes the name of the file, which may be that of a class without `main`.
-        outline.names(if is_given && !outline.declares(class) { class } else { outline.main_class(class) })
+        ClassNames::of(&outline, if is_given && !outline.declares(class) { class } else { outline.main_class(class) })
     }
 
     fn adaptation(&self, request: &Request<'_>, sources: &Sources<'_>) -> Option<Adaptation> {

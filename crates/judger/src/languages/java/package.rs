@@ -1,10 +1,10 @@
 //! Moves a submission into the package of the problem's driver.
 
+use judge_relay_judging::java_outline::{Outline, is_included};
 use judge_relay_judging::job::File;
 use judge_relay_judging::problem::Included;
 use judge_relay_judging::tokenizer;
 
-use super::outline::{Outline, is_included};
 use crate::languages::adaptation::{Adaptation, Sources};
 use crate::languages::layout::left_out_note;
 

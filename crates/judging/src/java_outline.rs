@@ -1,10 +1,8 @@
 //! Finds the names that a Java source needs: that of its file, and that of the class to start.
 
-use judge_relay_judging::job::File;
-use judge_relay_judging::problem::Included;
-use judge_relay_judging::tokenizer::{self, is_in_word};
-
-use crate::languages::recipe::ClassNames;
+use crate::job::File;
+use crate::problem::Included;
+use crate::tokenizer::{self, is_in_word};
 
 /// Leaves room for the names of inner classes within the 255 bytes of a file name.
 const NAME_BYTES_MAX: usize = 128;
@@ -76,16 +74,6 @@ impl<'a> Outline<'a> {
 
     pub fn public_class(&self) -> Option<&'a str> {
         self.classes.iter().find(|class| class.is_public).map(|class| class.name)
-    }
-
-    /// What comes from the source has only letters, digits, `_` and `.`, so it is safe in a shell command.
-    pub fn names(&self, main_class: &str) -> ClassNames {
-        let main = match &self.package {
-            Some(package) if !main_class.contains('.') => format!("{package}.{main_class}"),
-            _ => main_class.to_owned(),
-        };
-        let file = self.public_class().unwrap_or(main_class);
-        ClassNames { main, file: file.to_owned() }
     }
 }
 
