@@ -3,30 +3,38 @@
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 
-use encoding_rs::{BIG5, EUC_KR, Encoding, GBK, IBM866, SHIFT_JIS, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252};
+use encoding_rs::{
+    BIG5, EUC_KR, Encoding, GBK, IBM866, SHIFT_JIS, WINDOWS_874, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252,
+};
+use oem_cp::code_table::DECODING_TABLE_CP_MAP;
 use unicode_normalization::UnicodeNormalization;
-use yore::code_pages::{CP437, CP737, CP850, CP852, CP857, CP862};
+use unicode_normalization::char::is_combining_mark;
 
 type Decoder = fn(&[u8]) -> Option<Cow<'_, str>>;
 
-/// Of those that fit equally well, the first is taken.
-const CODE_PAGES: [Decoder; 14] = [
+/// Of those that fit equally well, the first is taken. Add new ones at the end: a name that changes is a new user.
+const CODE_PAGES: [Decoder; 17] = [
     |bytes| decode(GBK, bytes),
-    |bytes| Some(CP850.decode(bytes)),
+    |bytes| decode_dos(850, bytes),
     |bytes| decode(WINDOWS_1252, bytes),
-    |bytes| Some(CP852.decode(bytes)),
-    |bytes| CP857.decode(bytes).ok(),
-    |bytes| Some(CP437.decode(bytes)),
+    |bytes| decode_dos(852, bytes),
+    |bytes| decode_dos(857, bytes),
+    |bytes| decode_dos(437, bytes),
     |bytes| decode(IBM866, bytes),
     |bytes| decode(SHIFT_JIS, bytes),
     |bytes| decode(EUC_KR, bytes),
     |bytes| decode(BIG5, bytes),
     |bytes| decode(WINDOWS_1250, bytes),
     |bytes| decode(WINDOWS_1251, bytes),
-    |bytes| Some(CP737.decode(bytes)),
-    |bytes| Some(CP862.decode(bytes)),
+    |bytes| decode_dos(737, bytes),
+    |bytes| decode_dos(862, bytes),
+    |bytes| decode(WINDOWS_874, bytes),
+    |bytes| decode_dos(775, bytes),
+    |bytes| decode_dos(720, bytes),
 ];
+const THAI: RangeInclusive<char> = '\u{e01}'..='\u{e4e}';
 /// The letters before this one are Latin.
 const FIRST_GREEK: char = '\u{370}';
 /// From here on, the letters are Chinese, Japanese or Korean.
@@ -34,6 +42,10 @@ const FIRST_EAST_ASIAN: char = '\u{2e80}';
 
 fn decode<'a>(encoding: &'static Encoding, bytes: &'a [u8]) -> Option<Cow<'a, str>> {
     encoding.decode_without_bom_handling_and_without_replacement(bytes)
+}
+
+fn decode_dos(code_page: u16, bytes: &[u8]) -> Option<Cow<'_, str>> {
+    DECODING_TABLE_CP_MAP.get(&code_page)?.decode_string_checked(bytes).map(Cow::Owned)
 }
 
 /// Reads the paths in the code page that yields most words of the `gradebook`, or else the fewest unlikely words.
@@ -66,6 +78,10 @@ fn foreign_words(text: &str) -> impl Iterator<Item = &str> {
 /// A wrong code page gives signs, mixed scripts, or capitals within a word.
 fn is_likely(word: &str) -> bool {
     let letters: Vec<char> = word.chars().collect();
+    // Thai has tone marks, which aren't letters.
+    if letters.iter().all(|c| THAI.contains(c)) {
+        return !word.starts_with(is_combining_mark);
+    }
     // Chinese names of files also have such signs as `—` and `①`.
     let fits_east_asia = |c: &char| *c >= FIRST_EAST_ASIAN || ('\u{2010}'..'\u{2500}').contains(c);
     if letters.iter().all(fits_east_asia) {
@@ -107,6 +123,23 @@ mod tests {
         ] {
             assert_eq!(read(bytes, ""), name);
         }
+    }
+
+    #[test]
+    fn thai_baltic_and_arabic_names_are_read() {
+        for (bytes, name) in [
+            (&b"\xb9\xe9\xd3\xbd\xb9 \xb7\xcd\xa7\xb4\xd5"[..], "น้ำฝน ทองดี"),
+            (b"Egl\xd3 \xcfemaityt\xd3", "Eglė Žemaitytė"),
+            (b"\xe9\xef\xe9\xee\x20\xa5\xab\xeb", "ليلى حسن"),
+        ] {
+            assert_eq!(read(bytes, &format!("Participant 51,{name},,10")), name);
+        }
+    }
+
+    #[test]
+    fn a_thai_class_needs_no_gradebook() {
+        let names = "น้ำฝน ทองดี สมชาย ใจดี กิตติ ศรีสุข ณัฐพงษ์ แก้วมณี";
+        assert_eq!(read(&WINDOWS_874.encode(names).0, ""), names);
     }
 
     #[test]

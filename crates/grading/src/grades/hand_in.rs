@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use judge_relay_judging::problem::scoring::Points;
+use unicode_normalization::char::is_combining_mark;
 use uuid::Uuid;
 
 use crate::download::Download;
@@ -146,7 +147,8 @@ impl Run<'_> {
 
     /// A tool that lacks a letter puts `?` in its place, and one that misreads it puts signs.
     fn may_be_garbled(&self, name: &str) -> bool {
-        name.chars().any(|c| c == '?' || (!c.is_ascii() && (self.download.has_guessed_names || !c.is_alphabetic())))
+        let is_letter = |c: char| c.is_alphabetic() || is_combining_mark(c);
+        name.chars().any(|c| c == '?' || (!c.is_ascii() && (self.download.has_guessed_names || !is_letter(c))))
     }
 
     fn owner<'h>(

@@ -6,7 +6,8 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use rawzip::{CompressionMethod, FileReader, ZipArchive, ZipArchiveEntryWayfinder};
+use rawzip::extra_fields::ExtraFieldId;
+use rawzip::{CompressionMethod, FileReader, ZipArchive, ZipArchiveEntryWayfinder, ZipFileHeaderRecord};
 
 use super::{ENTRIES_MAX, PATH_BYTES_MAX, is_hidden, unreadable};
 use crate::{Error, Input, refuse};
@@ -120,6 +121,10 @@ fn list_zip(file: File) -> Result<(Option<Zip>, Vec<Raw>), Error> {
     while let Some(header) = entries.next_entry().map_err(|error| unreadable("the zip", error))? {
         let mut name: Vec<u8> = header.file_path().as_ref().to_vec();
         check_limits(raw.len() + 1, &name)?;
+        let unicode_path = unicode_path(&header);
+        if let Some(path) = &unicode_path {
+            name.clone_from(path);
+        }
         // Some programs mark a folder only by its mode.
         if header.mode().value() & 0o170_000 == 0o040_000 {
             name.push(b'/');
@@ -132,9 +137,21 @@ fn list_zip(file: File) -> Result<(Option<Zip>, Vec<Raw>), Error> {
             id: raw.len(),
         };
         let entry = if header.mode().is_symlink() { Entry::ZippedLink(content) } else { Entry::File(content) };
-        raw.push(Raw { name, is_marked_utf_8: flags.is_utf8(), entry });
+        raw.push(Raw { name, is_marked_utf_8: flags.is_utf8() || unicode_path.is_some(), entry });
     }
     Ok((Some(zip), raw))
+}
+
+/// WinRAR and others write the name in a code page, and add it in UTF-8 as the extra field Unicode Path. The field
+/// has the checksum of the plain name, so it's void once another program has renamed the entry.
+fn unicode_path(header: &ZipFileHeaderRecord<'_>) -> Option<Vec<u8>> {
+    const VERSION: u8 = 1;
+    /// A byte of a code page takes up to three in UTF-8.
+    const BYTES_MAX: usize = 3 * PATH_BYTES_MAX;
+    let (_, field) = header.extra_fields().find(|(id, _)| *id == ExtraFieldId::INFO_ZIP_UNICODE_PATH)?;
+    let checksum = rawzip::crc32(header.file_path().as_ref()).to_le_bytes();
+    let path = field.strip_prefix(&[VERSION])?.strip_prefix(&checksum)?;
+    ((1..=BYTES_MAX).contains(&path.len()) && str::from_utf8(path).is_ok()).then(|| path.to_vec())
 }
 
 fn list_folder(top: &Path) -> Result<Vec<Raw>, Error> {

@@ -2,6 +2,7 @@
 
 use judge_relay_judging::problem::{FileHash, UploadOptions};
 use judge_relay_package::{Bounds, Error, Input};
+use rawzip::extra_fields::ExtraFieldId;
 use serde_json::json;
 
 use super::properties::{Files, files_of, uploaded, zip};
@@ -175,6 +176,33 @@ fn other_encodings_are_converted_or_named() {
         let package = packed(&bytes);
         assert_warns(&package, "not text in UTF-8, which programs read and print: 1.out");
         assert_eq!(data(&package)[1].1, bytes);
+    }
+}
+
+#[test]
+fn a_valid_unicode_path_replaces_the_name() {
+    const PLAIN: &str = "Egl_.py";
+    let field = |version: u8, of: &str, path: &[u8]| {
+        [&[version][..], &rawzip::crc32(of.as_bytes()).to_le_bytes(), path].concat()
+    };
+    for (field, expected) in [
+        (field(1, PLAIN, "Eglė.py".as_bytes()), "Eglė.py"),
+        (field(1, "renamed since", b"other.py"), PLAIN),
+        (field(2, PLAIN, b"other.py"), PLAIN),
+        (field(1, PLAIN, b"\xff.py"), PLAIN),
+        (field(1, PLAIN, &[b'a'; 2000]), PLAIN),
+        (field(1, PLAIN, b""), PLAIN),
+        (vec![1], PLAIN),
+    ] {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let mut zip = rawzip::ZipArchiveWriter::new(file.as_file());
+        let builder =
+            zip.new_file(PLAIN).extra_field(ExtraFieldId::INFO_ZIP_UNICODE_PATH, &field, rawzip::Header::CENTRAL);
+        let (mut entry, config) = builder.unwrap().start().unwrap();
+        let descriptor = config.wrap(&mut entry).finish().unwrap().1;
+        entry.finish(descriptor).unwrap();
+        zip.finish().unwrap();
+        assert_eq!(judge_relay_package::Archive::entries(file.path()).unwrap(), [expected]);
     }
 }
 
