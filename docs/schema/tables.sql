@@ -319,6 +319,13 @@ CREATE TABLE first_accepts (
     CONSTRAINT first_accepts_scope_kind_check CHECK (scope_kind = ANY (ARRAY['all'::text, 'contest'::text, 'course'::text]))
 ) WITH (fillfactor=70);
 
+CREATE TABLE graded_submissions (
+    submission_id uuid NOT NULL,
+    graded_at timestamp with time zone NOT NULL,
+    CONSTRAINT graded_submissions_pkey PRIMARY KEY (submission_id),
+    CONSTRAINT graded_submissions_submission_id_fkey FOREIGN KEY (submission_id) REFERENCES submissions(id) ON DELETE CASCADE
+);
+
 CREATE TABLE import_runs (
     id uuid NOT NULL,
     tenant text COLLATE "C" NOT NULL,
@@ -678,6 +685,15 @@ CREATE TABLE processed_events (
     CONSTRAINT processed_events_pkey PRIMARY KEY (consumer_name, event_id)
 );
 CREATE INDEX processed_events_by_time ON processed_events USING btree (processed_at);
+
+CREATE TABLE recent_erasures (
+    tenant text COLLATE "C" NOT NULL,
+    user_hash bytea NOT NULL,
+    contest_id text COLLATE "C" NOT NULL,
+    course_id text COLLATE "C" NOT NULL,
+    erased_at timestamp with time zone NOT NULL,
+    CONSTRAINT recent_erasures_pkey PRIMARY KEY (tenant, user_hash, contest_id, course_id)
+);
 
 CREATE TABLE rejudge_batches (
     id uuid NOT NULL,

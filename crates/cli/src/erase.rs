@@ -3,8 +3,9 @@
 use std::process::ExitCode;
 
 use clap::Args;
+use judge_relay_base::visible;
 use judge_relay_operations::common::fields::parse_id;
-use judge_relay_operations::upkeep::erasure::{self, EraseUser, Erasure, ErasureScope};
+use judge_relay_operations::upkeep::erasure::{self, EraseUser, Erasure, ErasureScope, SimilarUser};
 use judge_relay_operations::{Outcome, Session};
 
 use super::operation::{CommandOutput, HELP, Operation, operate_again, table};
@@ -43,20 +44,22 @@ pub(super) fn erase(arguments: &Arguments) -> ExitCode {
         if arguments.confirm {
             return finish(session, &command).await;
         }
-        let preview = erasure::erase(session, command.into()).await?;
-        Ok(CommandOutput::of(&preview, preview_text(&preview), arguments.dry_run))
+        let preview = erasure::erase(session, command.clone().into()).await?;
+        Ok(CommandOutput::of(&preview, preview_text(&command, &preview), arguments.dry_run))
     })
 }
 
 async fn finish(session: Session<'_>, command: &EraseUser) -> Outcome<CommandOutput> {
     let mut deleted = 0;
+    let mut found = false;
     let mut has_warned = false;
     loop {
         let progress = operate_again(async || erasure::erase(session, command.clone().into()).await).await?;
         deleted += progress.deleted;
+        found |= progress.found;
         if progress.finished {
-            let text = format!("The user is erased. Deleted submissions, shadows and runs: {deleted}.");
-            return Ok(CommandOutput::of(&Erasure { deleted, ..progress }, text, true));
+            let erasure = Erasure { found, deleted, ..progress };
+            return Ok(CommandOutput::of(&erasure, final_text(command, &erasure), true));
         }
         err!("Still stored: {}.", counts(&progress));
         if let Some(warning) = progress.warning.filter(|_| !has_warned) {
@@ -70,14 +73,61 @@ fn counts(Erasure { submissions, expired, shadows_and_runs, .. }: &Erasure) -> S
     format!("submissions: {submissions}; verdicts of expired ones: {expired}; shadows and runs: {shadows_and_runs}")
 }
 
-fn preview_text(preview: &Erasure) -> String {
+fn final_text(command: &EraseUser, erasure: &Erasure) -> String {
+    if !erasure.found {
+        return not_found_text(command, erasure);
+    }
+    let erased = format!("The user is erased. Deleted submissions, shadows and runs: {}.", erasure.deleted);
+    Vec::from_iter([erased].into_iter().chain(namesakes_text(erasure))).join("\n\n")
+}
+
+fn preview_text(command: &EraseUser, preview: &Erasure) -> String {
+    if !preview.found {
+        return not_found_text(command, preview);
+    }
+    let mut paragraphs = vec![format!("To be erased: {}.", counts(preview))];
+    paragraphs.extend(scopes_table(&preview.scopes));
+    paragraphs.extend(preview.warning.clone());
+    paragraphs.extend(namesakes_text(preview));
+    paragraphs.push("Nothing was erased. To erase the user, use --confirm.".to_owned());
+    paragraphs.join("\n\n")
+}
+
+fn not_found_text(command: &EraseUser, erasure: &Erasure) -> String {
+    let scope = match (&command.contest_id, &command.course_id) {
+        (Some(contest), _) => format!(" in the contest \"{contest}\""),
+        (_, Some(course)) => format!(" in the course \"{course}\""),
+        _ => String::new(),
+    };
+    let mut paragraphs = vec![visible::line(&format!(
+        "Nothing is stored under the ID \"{}\"{scope}. Nothing was erased. Unless you've already erased this user, \
+         check the spelling: IDs are case-sensitive, and a display name isn't an ID.",
+        command.user_id
+    ))];
+    let scopes = scopes_table(&erasure.other_scopes);
+    paragraphs.extend(scopes.map(|table| format!("The user has data in these contests and courses:\n{table}")));
+    let users = users_table(&erasure.similar_users);
+    paragraphs.extend(users.map(|table| format!("These users have a similar ID or name:\n{table}")));
+    paragraphs.join("\n\n")
+}
+
+fn namesakes_text(erasure: &Erasure) -> Option<String> {
+    let ids = Vec::from_iter(erasure.similar_users.iter().map(|user| format!("  {}", visible::line(&user.user_id))));
+    let advice = "A grading numbers students who share a name, so these IDs may belong to the same person. Check each \
+        one and erase it separately:";
+    (!ids.is_empty()).then(|| format!("{advice}\n{}", ids.join("\n")))
+}
+
+fn scopes_table(scopes: &[ErasureScope]) -> Option<String> {
     let row = |ErasureScope { kind, id, submissions, expired }: &ErasureScope| {
         vec![kind.clone(), id.clone(), submissions.to_string(), expired.to_string()]
     };
-    let rows: Vec<Vec<String>> = preview.scopes.iter().map(row).collect();
-    let mut paragraphs = vec![format!("To be erased: {}.", counts(preview))];
-    paragraphs.extend((!rows.is_empty()).then(|| table(&["kind", "id", "submissions", "expired"], &rows)));
-    paragraphs.extend(preview.warning.clone());
-    paragraphs.push("Nothing was erased. To erase the user, use --confirm.".to_owned());
-    paragraphs.join("\n\n")
+    let rows = Vec::from_iter(scopes.iter().map(row));
+    (!rows.is_empty()).then(|| table(&["kind", "id", "submissions", "expired"], &rows))
+}
+
+fn users_table(users: &[SimilarUser]) -> Option<String> {
+    let row = |user: &SimilarUser| vec![user.user_id.clone(), user.user_name.clone().unwrap_or_default()];
+    let rows = Vec::from_iter(users.iter().map(row));
+    (!rows.is_empty()).then(|| table(&["id", "name"], &rows))
 }

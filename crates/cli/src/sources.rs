@@ -7,7 +7,7 @@ use chrono::{DateTime, Utc};
 use clap::{ArgGroup, Args};
 use judge_relay_operations::common::fields::parse_id;
 use judge_relay_operations::reports::results::ResultFilter;
-use judge_relay_operations::reports::sources::{Export, Extent, Listing};
+use judge_relay_operations::reports::sources::{Export, Extent};
 
 use super::operation::{CommandOutput, Operation, refused};
 use super::output::write_new;
@@ -15,6 +15,8 @@ use super::values;
 
 const HELP: &str = "Reads the database directly, and records the export in the audit log.\n\n\
     Exit codes: 0 done, 1 refused, 2 invalid command line.";
+
+const NO_MATCH: &str = "No submissions match these options, so the zip has no sources. IDs are case-sensitive.";
 
 #[derive(Args)]
 #[command(after_help = HELP, group(ArgGroup::new("scope").required(true).multiple(true)))]
@@ -61,13 +63,13 @@ pub(super) fn sources(arguments: &Arguments) -> ExitCode {
         if path != Path::new("-") && path.exists() {
             return Ok(refused(format!("{shown} exists; name another file")));
         }
-        let mut listing = Listing::new(filter, if arguments.all { Extent::All } else { Extent::Counted })?;
-        while !listing.is_complete() {
-            listing.read_page(session).await?;
-        }
-        let (zip, totals) = Export::begin(session, listing).await?.into_file(session).await?;
+        let extent = if arguments.all { Extent::All } else { Extent::Counted };
+        let (zip, totals) = Export::begin(session, &filter, extent).await?.into_file(session).await?;
         if let Err(error) = write_new(path, zip) {
             return Ok(refused(format!("{shown} cannot be written: {error}; name another file")));
+        }
+        if totals.sources + totals.without_source == 0 {
+            err!("{NO_MATCH}");
         }
         let text = format!("wrote {shown}; sources: {}; without a source: {}", totals.sources, totals.without_source);
         Ok(CommandOutput::of(&totals, text, true))

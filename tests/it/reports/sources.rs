@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use flate2::read::DeflateDecoder;
 use judge_relay_operations::reports::results::ResultFilter;
-use judge_relay_operations::reports::sources::{Export, Extent, Listing};
+use judge_relay_operations::reports::sources::{Export, Extent};
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_store::delivery::submissions::NewSubmission;
 use judge_relay_store::reports::result_table::sources;
@@ -20,7 +20,7 @@ use crate::harness::seed::{TENANT, new_submission};
 use crate::http::{ADMIN, api, token_row, with};
 
 /// The texts of a zip by their paths; `None` if it does not open.
-fn unpack(zip: &[u8]) -> Option<BTreeMap<String, String>> {
+pub(super) fn unpack(zip: &[u8]) -> Option<BTreeMap<String, String>> {
     let archive = rawzip::ZipArchive::from_slice(zip).ok()?;
     let mut texts = BTreeMap::new();
     for header in archive.entries() {
@@ -54,11 +54,7 @@ fn session(database: &TestDatabase) -> Session<'_> {
 }
 
 async fn begin(session: Session<'_>, extent: Extent) -> Outcome<Export> {
-    let mut listing = Listing::new(ResultFilter { course_id: Some("cs1".to_owned()), ..Default::default() }, extent)?;
-    while !listing.is_complete() {
-        listing.read_page(session).await?;
-    }
-    Export::begin(session, listing).await
+    Export::begin(session, &ResultFilter { course_id: Some("cs1".to_owned()), ..Default::default() }, extent).await
 }
 
 async fn export(session: Session<'_>, extent: Extent) -> BTreeMap<String, String> {
@@ -103,6 +99,56 @@ async fn the_counted_submission_is_exported_or_all() {
     assert_eq!(database.rows(audit).await, ["ann cs1 2", "ann cs1 5"]);
     let foreign = export(Session { tenant: "other", ..session(&database) }, Extent::All).await;
     assert_eq!(column(&foreign, "user_id"), [""; 0]);
+}
+
+#[tokio::test]
+async fn the_later_of_hand_in_and_result_is_exported() {
+    /// Where it came from, its score, and whether it is the one to export.
+    type Submission = (&'static str, u8, bool);
+    let users: [(&str, &[Submission]); 7] = [
+        ("earliest best", &[("site", 3, false), ("site", 5, true), ("site", 5, false), ("site", 0, false)]),
+        ("no points", &[("site", 0, false), ("site", 0, true)]),
+        ("worse final", &[("hand-in", 5, false), ("hand-in", 3, true)]),
+        ("excluded final", &[("hand-in", 5, false), ("hand-in", 5, true), ("excluded", 5, false)]),
+        ("practice first", &[("site", 5, false), ("hand-in", 5, true), ("site", 0, false)]),
+        ("improved later", &[("hand-in", 3, false), ("site", 5, true)]),
+        ("similar key", &[("site", 5, true), ("folder-1", 5, false)]),
+    ];
+    let database = TestDatabase::fresh().await;
+    for (user, submissions) in users {
+        for (origin, score, is_exported) in submissions {
+            let mut new = in_course(user, &is_exported.to_string());
+            new.idempotency_key = match *origin {
+                "site" => new.idempotency_key,
+                "folder-1" => origin.to_string(),
+                _ => format!("folder-{}", Uuid::new_v5(&new.id.0, b"")),
+            };
+            let id = database.judged(new, "WrongAnswer").await.submission;
+            let excluded_at = if *origin == "excluded" { "now()" } else { "null" };
+            let change = format!("score = {score}, max_score = 9, excluded_at = {excluded_at}");
+            database.execute(&format!("update submissions set {change} where id = '{id}'")).await;
+        }
+    }
+    // Once anything has expired, the records of scores are read too.
+    for removed in [0, 1] {
+        database.execute(&format!("update sweeps set removed = {removed} where kind = 'verdicts'")).await;
+        let files = export(session(&database), Extent::Counted).await;
+        for (user, _) in users {
+            assert_eq!(files[&format!("problem/{user}/main.cpp")], "true", "{user}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_java_file_is_named_after_its_public_class() {
+    let database = TestDatabase::fresh().await;
+    for (user, source) in [("ann", "/* public class Old */ public final class Twice {}"), ("bob", "class Twice {}")] {
+        let mut new = in_course(user, source);
+        new.request = new.request.replace("cpp", "java");
+        database.submit_all(&[new]).await;
+    }
+    let files = export(session(&database), Extent::Counted).await;
+    assert_eq!(Vec::from_iter(files.keys()), ["problem/ann/Twice.java", "problem/bob/Main.java", "submissions.csv"]);
 }
 
 #[tokio::test]
@@ -208,4 +254,15 @@ async fn the_command_overwrites_no_file() {
     let exit_code = |course| run(&database, &["sources", path.to_str().unwrap(), "--course", course]).status.code();
     assert_eq!([exit_code("cs1"), exit_code("cs2")], [Some(0), Some(1)]);
     assert_eq!(unpack(&std::fs::read(&path).unwrap()).unwrap()["problem/ann/main.cpp"], "text");
+}
+
+#[tokio::test]
+async fn the_command_reports_an_empty_scope() {
+    let database = TestDatabase::fresh().await;
+    database.judged(in_course("ann", "text"), "Accepted").await;
+    for (course, is_empty) in [("cs1", false), ("CS1", true)] {
+        let output = run(&database, &["sources", "-", "--course", course]);
+        assert!(output.status.success() && unpack(&output.stdout).is_some(), "{output:?}");
+        assert_eq!(String::from_utf8(output.stderr).unwrap().contains("No submissions match"), is_empty);
+    }
 }

@@ -1,6 +1,8 @@
 //! An erasure deletes all of one user, and nothing of the others. `http::rights` tests who may start one.
 
+use judge_relay_judging::job::Features;
 use judge_relay_protocol::submission::Applied;
+use judge_relay_store::delivery::controller;
 use judge_relay_store::delivery::submissions::{self, Mode, NewSubmission};
 use judge_relay_store::operator::cancel;
 use judge_relay_store::recovery::reconciliation;
@@ -10,7 +12,7 @@ use judge_relay_store::upkeep::retention::{Keep, sweep};
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::harness::command::json_of;
+use crate::harness::command::{json_of, run};
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::{TENANT, incoming, new_submission};
 use crate::harness::settled::violations;
@@ -34,8 +36,8 @@ fn of_user(user: &str, course: &str) -> NewSubmission {
 
 /// What the replicas do: they log and publish the events, and keep running.
 const LOG_EVENTS: &str = "select append_event_log(10000, true)";
-const KEEP_RUNNING: &str = "insert into instances (instance_id, hostname, version, heartbeat_at)
-    values (gen_random_uuid(), 'pod', 'test', now() + interval '1 minute')";
+pub const KEEP_RUNNING: &str = "insert into instances (instance_id, hostname, version, heartbeat_at)
+    values (gen_random_uuid(), 'pod', 'test', now() + interval '5 minutes')";
 
 async fn replicas_work(database: &TestDatabase) {
     database.publish_the_rest().await;
@@ -92,20 +94,23 @@ async fn no_table_is_forgotten() {
     const ERASED: &str = "
         accepted_submissions.submission_id accepted_submissions.user_id counted_scores.submission_id
         counted_scores.user_id counter_moves.user_ids crash_suspects.submission_id dead_letters.submission_id
-        expired_submission_times.submission_id first_accepts.user_id imported_submissions.submission_id
+        expired_submission_times.submission_id first_accepts.user_id graded_submissions.submission_id
+        imported_submissions.submission_id
         judge_attempts.submission_id judge_requests.submission_id rejudge_keys.submission_id results.submission_id
         scope_user_stats.user_id submission_changes.submission_ids submission_search.submission_id
         submission_search.user_id submissions.user_id user_stats.user_id";
     const WITHOUT_USER: &str = "
         event_log_held.submission_id event_replay_items.submission_id missing_submissions.submission_id
         rejudge_items.submission_id";
+    const KEPT_FOR_A_WEEK: &str = "recent_erasures.user_hash";
     let database = TestDatabase::fresh().await;
     let columns = "select table_name || '.' || column_name
                    from information_schema.columns join information_schema.tables using (table_schema, table_name)
                    where table_schema = current_schema() and table_type = 'BASE TABLE'
                        and column_name ~ 'user|submission_id'";
     let mut found = database.rows(columns).await;
-    let mut known: Vec<&str> = ERASED.split_whitespace().chain(WITHOUT_USER.split_whitespace()).collect();
+    let mut known: Vec<&str> =
+        [ERASED, WITHOUT_USER, KEPT_FOR_A_WEEK].into_iter().flat_map(str::split_whitespace).collect();
     found.sort();
     known.sort_unstable();
     assert_eq!(found, known);
@@ -133,6 +138,7 @@ async fn only_the_event_log_keeps_the_user() {
          insert into counted_scores
          select tenant, problem_id, user_id, submission_id, submitted_at, contest_id, course_id, 1, 1
          from accepted_submissions where course_id = 'old';
+         insert into graded_submissions values ('{judged}', now());
          insert into rejudge_keys (tenant, idempotency_key, submission_id, body_hash)
          values ('{TENANT}', '{MARK}', '{judged}', '');
          insert into outbox_repairs (id, event_id, repaired_by, payload_before, payload_after)
@@ -237,6 +243,33 @@ async fn each_duty_of_the_replicas_is_awaited() {
 }
 
 #[tokio::test]
+async fn the_judges_retry_is_awaited() {
+    for (features, too_short, enough) in [(Features::all(), 15, 21), (Features::default(), 70, 81)] {
+        let database = TestDatabase::fresh().await;
+        controller::store_features(&database.pool, &features).await.unwrap();
+        database.judged(of_user(MARK, "cs1"), "Accepted").await;
+        advance(&database, USER).await;
+        replicas_work(&database).await;
+        for (seconds, expected) in [(too_short, Step::Waiting), (enough, Step::Finished)] {
+            let run_on = format!("update instances set heartbeat_at = started_at + interval '{seconds} seconds'");
+            database.execute(&run_on).await;
+            assert_eq!(advance(&database, USER).await, expected, "{seconds}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_hash_of_the_id_expires() {
+    let database = TestDatabase::fresh().await;
+    erase(&database, USER).await;
+    for (days, left) in [(6, "1"), (8, "0")] {
+        database.execute(&format!("update recent_erasures set erased_at = now() - interval '{days} days'")).await;
+        sweep(&database.pool, &Keep { history: 0, reports: 0, submissions: 0, actions: 0 }, 100).await.1.unwrap();
+        assert_eq!(database.row("select count(*) from recent_erasures").await, left);
+    }
+}
+
+#[tokio::test]
 async fn a_rejudge_meanwhile_is_cancelled_too() {
     let database = TestDatabase::fresh().await;
     let submission = database.judged(of_user(MARK, "cs1"), "Accepted").await.submission;
@@ -272,7 +305,42 @@ async fn the_command_needs_a_confirmation() {
     let run = |options: &[&str]| json_of(&database, &[&["erase", "--json", "--user", MARK], options].concat());
     assert_eq!([run(&[]).1, run(&["--dry-run"]).1], [1, 0]);
     let (output, exit_code) = run(&["--confirm"]);
-    assert_eq!((&output["deleted"], exit_code), (&json!(1), 0));
+    assert_eq!(json!([output["deleted"], output["found"], exit_code]), json!([1, true, 0]));
+    let (repeated, exit_code) = run(&["--confirm"]);
+    assert_eq!(json!([repeated["finished"], repeated["found"], exit_code]), json!([true, false, 0]));
+}
+
+#[tokio::test]
+async fn the_command_suggests_other_ids() {
+    let database = TestDatabase::fresh().await;
+    database.judged(of_user("Old Timer", "cs1"), "Accepted").await;
+    expire_all(&database).await;
+    let mut from_canvas = of_user("4711", "cs1");
+    from_canvas.options.user_name = Some("Berg, Jon".to_owned());
+    let others = ["Eva Twin", "Eva Twin (71)", "Eva Twin (B)", "Eva Twine"].map(|user| of_user(user, "cs1"));
+    database.submit_all(&[&others[..], &[from_canvas]].concat()).await;
+    submissions::submit(&database.pool, "other", &[of_user("Jon Berg", "cs1"), of_user("Eva Twin (9)", "cs1")])
+        .await
+        .unwrap();
+
+    for (options, found, similar) in [
+        (&["Jon Berg", "--confirm"][..], false, json!(["4711"])),
+        (&["4712", "--confirm"], false, json!([])),
+        (&["old timer", "--confirm"], false, json!(["Old Timer"])),
+        (&["%_", "--confirm"], false, json!([])),
+        (&["Old Timer", "--course", "cs1", "--dry-run"], true, json!([])),
+        (&["Eva Twin", "--dry-run"], true, json!(["Eva Twin (71)"])),
+        (&["Eva Twin (71)", "--dry-run"], true, json!(["Eva Twin"])),
+    ] {
+        let (output, exit_code) = json_of(&database, &[&["erase", "--json", "--user"], options].concat());
+        let ids = Vec::from_iter(output["similar_users"].as_array().unwrap().iter().map(|user| &user["user_id"]));
+        assert_eq!(json!([output["found"], ids, exit_code]), json!([found, similar, 0]), "{options:?}");
+    }
+
+    let output = run(&database, &["erase", "--user", "4711", "--course", "CS1", "--confirm"]);
+    let text = String::from_utf8(output.stdout).unwrap();
+    assert!(text.starts_with(r#"Nothing is stored under the ID "4711" in the course "CS1""#), "{text}");
+    assert!(text.contains("cs1") && !text.contains("is erased"), "{text}");
 }
 
 #[tokio::test]

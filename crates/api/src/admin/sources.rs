@@ -5,7 +5,7 @@ use std::io;
 use actix_web::http::header::ContentDisposition;
 use actix_web::{HttpResponse, web};
 use futures_util::stream;
-use judge_relay_operations::reports::sources::{Export, Extent, Listing};
+use judge_relay_operations::reports::sources::{Export, Extent};
 use utoipa::ToSchema;
 
 use crate::call::{Call, Operate, Reply};
@@ -40,14 +40,12 @@ query! {
 )]
 pub async fn export(call: Call<Operate>, query: QueryString<(ResultsQuery, ExtentQuery)>) -> Reply {
     let (conditions, ExtentQuery { all }) = query.read()?;
-    let mut listing = Listing::new(conditions.filter(), if all { Extent::All } else { Extent::Counted })?;
+    let filter = conditions.filter();
+    let extent = if all { Extent::All } else { Extent::Counted };
     // An export takes a thread, memory and a temporary file like an upload, and holds its slot until the last byte.
     let slot = call.api.uploads.take(call.tenant()).ok_or(ApiError::TooManyUploads)?;
-    while !listing.is_complete() {
-        let read = Box::pin(async { Ok(listing.read_page(call.session()).await?) });
-        call.api.result_tables.run(&call.api, read).await?;
-    }
-    let export = Export::begin(call.session(), listing).await?;
+    let begin = Box::pin(async { Ok(Export::begin(call.session(), &filter, extent).await?) });
+    let export = call.api.result_tables.run(&call.api, begin).await?;
     let Call { api, caller, .. } = call;
     let parts = stream::try_unfold((export, api, caller, slot), |(mut export, api, caller, slot)| async move {
         let part = export.next_part(api.session(&caller)).await.map_err(cut_short)?;

@@ -40,6 +40,8 @@ pub enum Skip {
     Unreadable(io::Error),
     /// With the rule that its submission breaks.
     Refused(String),
+    /// Its user was erased while the grading was running.
+    Erased,
 }
 
 impl Skip {
@@ -83,6 +85,9 @@ impl fmt::Display for Skip {
                 f.write_str("the user's name is not UTF-8; rename it, or pass the download as a zip")
             }
             Skip::Unreadable(error) => write!(f, "it cannot be read: {error}"),
+            Skip::Erased => {
+                f.write_str("the student was erased during this grading; remove their hand-in before you grade again")
+            }
             Skip::NotSearched(rule) | Skip::Refused(rule) => f.write_str(rule),
         }
     }

@@ -37,6 +37,8 @@ pub(super) async fn use_gradebook(
         }
     }
     // Only a new submission stores its user's name.
+    let erased = run.erased(&Vec::from_iter(changed.keys().map(String::as_str))).await?;
+    changed.retain(|user, _| !erased.contains(user));
     if !changed.is_empty() {
         again(async || names::note_users(pool, tenant, &changed).await).await?;
     }

@@ -108,8 +108,11 @@ impl<'a> Judging<'a> {
                 open.push_back(hand_in);
             }
             let Some(mut hand_in) = open.pop_front() else { return Ok(()) };
-            if let Some(fault) = hand_in.await_result(run, &mut driver_faults).await? {
-                add_fault(&mut self.problem_faults, fault);
+            match hand_in.await_result(run, &mut driver_faults).await {
+                Ok(Some(fault)) => add_fault(&mut self.problem_faults, fault),
+                Ok(None) => {}
+                Err(OperationError::NotFound(_)) if run.is_erased(hand_in.user).await? => continue,
+                Err(other) => return Err(other),
             }
             hand_in.submit_next_try(submitter).await?;
             if hand_in.pending.is_some() {
@@ -125,6 +128,16 @@ impl<'a> Judging<'a> {
             }
             self.results.insert(user, result);
         }
+    }
+
+    /// Replaces the results of the users who were erased meanwhile.
+    pub async fn skip_erased(&mut self) -> Outcome<()> {
+        let users = Vec::from_iter(self.programs.keys().map(String::as_str));
+        for user in self.submitter.run.erased(&users).await? {
+            let skipped = [(self.programs[&user][0].file.clone(), Skip::Erased)].into();
+            self.results.insert(user, HandInResult { skipped, ..HandInResult::default() });
+        }
+        Ok(())
     }
 }
 

@@ -1,7 +1,7 @@
 //! Grades the hand-ins of a course: submits each student's program, waits for the verdicts, and decides the grades.
 //!
-//! A grading keeps no state. Its idempotency keys follow from the files, so the same files continue it, whichever front
-//! end has begun it.
+//! A grading doesn't store its progress. Its idempotency keys follow from the files, so the same files continue it,
+//! whichever front end began it.
 
 mod display_names;
 mod earlier;
@@ -29,6 +29,7 @@ use judge_relay_grading::hand_ins::skip;
 pub use judge_relay_package::Input;
 use judge_relay_store::StoreResult;
 use judge_relay_store::audit::{self, Action, DONE};
+use judge_relay_store::reports::result_table::sources;
 use serde_json::json;
 
 use self::inputs::Inputs;
@@ -77,6 +78,8 @@ pub async fn grade(
     if judged.graded.is_empty() {
         return Ok(None);
     }
+    let graded = Vec::from_iter(judged.graded.iter().map(|one| one.id));
+    again(async || sources::record_graded(session.pool, &graded).await).await?;
     Ok(Some(Report::of(run, download, layout, gradebook, snapshot, namesakes)))
 }
 

@@ -1,7 +1,12 @@
 //! What all steps of one grading share.
 
+use std::collections::BTreeSet;
+
+use chrono::{DateTime, Utc};
 use judge_relay_grading::download::file_types::Extensions;
+use judge_relay_store::db::clock;
 use judge_relay_store::problems::{self, Version};
+use judge_relay_store::upkeep::erasure::recent::{self, Erasures};
 
 use super::limits::PlanningTime;
 use super::options::{Observer, Options, Progress};
@@ -17,6 +22,8 @@ pub(super) struct Run<'a> {
     pub filter: ResultFilter,
     pub extensions: Extensions,
     pub time: PlanningTime,
+    /// By the database's clock.
+    began_at: DateTime<Utc>,
     observer: Observer<'a>,
 }
 
@@ -28,6 +35,7 @@ impl<'a> Run<'a> {
             filter: options.template.result_filter(),
             extensions: again(async || from_file::extensions(session.pool).await).await?,
             time: PlanningTime(options.limits.planning_time.into()),
+            began_at: again(async || clock::now(session.pool).await).await?,
             observer,
         })
     }
@@ -37,6 +45,22 @@ impl<'a> Run<'a> {
         let Session { pool, tenant, .. } = self.session;
         let problem = &self.options.template.problem;
         Ok(again(async || problems::numbered(&mut *pool.get().await?, tenant, problem, None).await).await?)
+    }
+
+    /// Those of the users whom an administrator has erased, or begun to erase, during this grading.
+    pub async fn erased(&self, users: &[&str]) -> Outcome<BTreeSet<String>> {
+        let erasures = Erasures {
+            tenant: self.session.tenant,
+            contest_id: self.options.template.contest.as_deref(),
+            course_id: self.options.template.course.as_deref(),
+            since: self.began_at,
+        };
+        let erased = again(async || recent::erased_users(self.session.pool, erasures, users).await).await?;
+        Ok(erased.into_iter().collect())
+    }
+
+    pub async fn is_erased(&self, user: &str) -> Outcome<bool> {
+        Ok(!self.erased(&[user]).await?.is_empty())
     }
 
     pub fn report(&self, progress: Progress<'_>) {

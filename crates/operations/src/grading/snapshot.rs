@@ -60,6 +60,7 @@ impl Snapshot {
         let mut reads = 0;
         loop {
             judging.judge(&unread).await?;
+            judging.skip_erased().await?;
             reads += 1;
             let graded = Vec::from_iter(judging.results.values().filter_map(|result| result.best.as_ref()));
             let context = Context::read(run, download, &graded).await?;

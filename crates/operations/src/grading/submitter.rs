@@ -3,6 +3,7 @@
 use judge_relay_grading::download::zips::Reader;
 use judge_relay_grading::download::{Download, file_types};
 use judge_relay_grading::hand_ins::files::Program;
+use judge_relay_grading::hand_ins::skip::Skip;
 use judge_relay_judging::job::Feature;
 use judge_relay_judging::problem::FurtherFiles;
 use judge_relay_store::delivery::controller;
@@ -73,6 +74,9 @@ impl<'a> Submitter<'a> {
         let new = read_submission(&with_name(body, program.name.as_deref()), &key, &self.lanes)?;
         if let Some(warning) = self.languages.warning(&new.request) {
             return Err(vec![InvalidField::new(warning.path, warning.message)].into());
+        }
+        if self.run.is_erased(&program.user).await? {
+            return Err(OperationError::NotNow(Skip::Erased.to_string()));
         }
         operate_again(async || submit::submit(self.run.session, &new).await).await
     }

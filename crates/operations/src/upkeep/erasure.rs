@@ -7,6 +7,8 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep};
 use utoipa::ToSchema;
 
+use super::similar_users;
+pub use super::similar_users::SimilarUser;
 use crate::common::command::{Input, Validation};
 use crate::{Outcome, Session, command};
 
@@ -16,8 +18,9 @@ const POLL: Duration = Duration::from_millis(500);
 
 const SHARED_IDS: &str = "An id from Moodle is a name, which several people may have. If these contests and courses \
     are not all one person's, erase the user in one of them at a time.";
-const WAITING: &str = "The rest waits until its events are published and the judge has ended its jobs. If that takes \
-    minutes, see the status: a replica must run, and no event may be in quarantine.";
+const WAITING: &str = "The rest can be deleted once its events are published and the judge can't resend a result. With \
+    heng-controller, that takes 80 seconds after the last verdict. If it takes several minutes, check the status: a \
+    replica must be running, and no event may be in quarantine.";
 
 command! {
     /// A user to erase.
@@ -41,6 +44,9 @@ command! {
 pub struct Erasure {
     /// Whether nothing is left. Repeat the request until this is true. A dry run has false.
     pub finished: bool,
+    /// Whether anything was stored under this ID, in the contest or course, when the request arrived. If it's false for
+    /// your first request, either the user was already erased or an ID is wrong.
+    pub found: bool,
     /// The submissions, shadows and runs that this request has deleted.
     pub deleted: usize,
     pub submissions: i64,
@@ -49,6 +55,11 @@ pub struct Erasure {
     pub shadows_and_runs: i64,
     /// The user's contests and courses, or only the one that the request names.
     pub scopes: Vec<ErasureScope>,
+    /// Other IDs that may belong to the same person and aren't erased: numbered ones such as `Ann Lee (51)`, and similar
+    /// IDs and names if nothing was found.
+    pub similar_users: Vec<SimilarUser>,
+    /// If nothing was found in the given contest or course, the ones that the user does have data in.
+    pub other_scopes: Vec<ErasureScope>,
     /// What to check before confirming, or what the erasure waits for.
     pub warning: Option<String>,
 }
@@ -86,9 +97,25 @@ pub async fn erase(session: Session<'_>, input: Input<EraseUser>) -> Outcome<Era
         contest_id: command.contest_id.as_deref(),
         course_id: command.course_id.as_deref(),
     };
-    if command.dry_run == Some(true) {
-        return Ok(Erasure { warning: Some(SHARED_IDS.to_owned()), ..unfinished(session, user).await? });
+    let found = session.store(erasure::is_stored(session.pool, user)).await?;
+    let progress = if command.dry_run == Some(true) {
+        Erasure { warning: found.then(|| SHARED_IDS.to_owned()), ..unfinished(session, user).await? }
+    } else {
+        work(session, user).await?
+    };
+    if found {
+        return Ok(Erasure {
+            found,
+            similar_users: similar_users::namesakes(session, user.user_id).await?,
+            ..progress
+        });
     }
+    let anywhere = UserInScope { contest_id: None, course_id: None, ..user };
+    let similar_users = similar_users::suggestions(session, user.user_id).await?;
+    Ok(Erasure { similar_users, other_scopes: unfinished(session, anywhere).await?.scopes, ..progress })
+}
+
+async fn work(session: Session<'_>, user: UserInScope<'_>) -> Outcome<Erasure> {
     let deadline = Instant::now() + WORK_FOR;
     let mut deleted = 0;
     loop {

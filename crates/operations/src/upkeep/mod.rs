@@ -2,3 +2,4 @@
 
 pub mod archive;
 pub mod erasure;
+mod similar_users;

@@ -4,12 +4,14 @@ use std::fs;
 
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
+use judge_relay_store::upkeep::erasure::{self, Step, UserInScope};
 use serde_json::{Value, json};
 
 use crate::harness::app::{Answer, Processes, TestApp, open};
 use crate::harness::course::{FORM_TYPE, form_of};
 use crate::harness::problems::{upload_pairs, zip_of};
 use crate::harness::wait::until_equal;
+use crate::reports::sources::unpack;
 
 const ROUTE: &str = "p/gradings?course_id=c";
 pub(super) const ACCEPTED: &str = "print(1) # // verdict: accepted";
@@ -32,7 +34,11 @@ async fn post(site: &TestApp<Processes>, address: &str, body: &[u8]) -> Answer {
 pub(super) async fn last_event(site: &TestApp<Processes>, address: &str, files: &[(&str, &[u8])]) -> Value {
     let Answer { status, text, .. } = post(site, address, &form_of(files)).await;
     assert!(status == 200 && !text.contains("judge-relay-grading") && !text.contains("sent-name"), "{text}");
-    text.lines().filter_map(|line| line.strip_prefix("data: ")).next_back().unwrap().parse().unwrap()
+    last_event_of(&text)
+}
+
+fn last_event_of(stream: &str) -> Value {
+    stream.lines().filter_map(|line| line.strip_prefix("data: ")).next_back().unwrap().parse().unwrap()
 }
 
 /// Returns the rest of the response, once a heartbeat shows that the download is unpacked.
@@ -82,6 +88,46 @@ async fn a_stopped_grading_continues() {
     site.print(&["lanes", "resume", "default"]);
     let report = &last_event(&site, ROUTE, &[("hand_ins", &download)]).await["report"];
     assert_eq!(json!([report["unchanged"], report["complete"], submissions().await]), json!([32, true, "40"]));
+}
+
+#[actix::test]
+async fn an_erased_student_is_not_submitted_again() {
+    let site = site(&[]).await;
+    let download = zip_of(&Vec::from_iter((100..140).map(|user| (format!("ann_{user}_9001_a.py"), ACCEPTED))));
+    site.print(&["lanes", "pause", "default"]);
+    let grading = begin(&site, &form_of(&[("hand_ins", &download)])).await;
+    until_equal("the open hand-ins", "32", async || site.database.row("select count(*) from submissions").await).await;
+
+    // The grading is waiting for 100, will wait for 110, and has yet to submit 138 and 139.
+    site.database.execute(crate::upkeep::erasure::KEEP_RUNNING).await;
+    for (user_id, course_id) in [("100", None), ("110", Some("c")), ("138", Some("other")), ("139", None)] {
+        let user = UserInScope { tenant: "default", user_id, contest_id: None, course_id };
+        until_equal(user_id, Step::Finished, async || erasure::step(&site.database.pool, user, "ann").await.unwrap())
+            .await;
+    }
+    site.print(&["lanes", "resume", "default"]);
+    let event = last_event_of(&String::from_utf8_lossy(&grading.collect().await.unwrap().to_bytes()));
+    let rows = event["report"]["hand_ins"].as_array().unwrap_or_else(|| panic!("{event}"));
+    let erased = rows.iter().filter(|row| row["remark"].to_string().contains("was erased"));
+    assert_eq!(Vec::from_iter(erased.map(|row| &row["student"])), ["100", "110", "139"]);
+    let stored = "select count(*), count(*) filter (where user_id in ('100', '110', '139')) from submissions";
+    assert_eq!(site.database.row(stored).await, "37 0");
+
+    let later_grading = last_event(&site, ROUTE, &[("hand_ins", &download)]).await;
+    assert_eq!(later_grading["report"]["complete"], true);
+}
+
+#[actix::test]
+async fn the_export_follows_the_latest_grading() {
+    let site = site(&[]).await;
+    let folder = tempfile::tempdir().unwrap();
+    for (number, version) in ["draft", "final", "draft"].into_iter().enumerate() {
+        let source = format!("# {version}\n{ACCEPTED}");
+        last_event(&site, ROUTE, &[("hand_ins", &zip_of(&[("ann_101_9001_a.py", &source)]))]).await;
+        let zip = folder.path().join(number.to_string());
+        site.print(&["sources", zip.to_str().unwrap(), "--course", "c"]);
+        assert_eq!(unpack(&fs::read(zip).unwrap()).unwrap()["p/101/main.py"], source);
+    }
 }
 
 #[actix::test]

@@ -1,9 +1,8 @@
 //! The sources of a problem, a contest or a course as one zip.
 //!
-//! A [`Listing`] first finds the submissions. An [`Export`] then reads and packs a few of them for each part of the
-//! zip, so it holds no connection while its reader is slow.
+//! An [`Export`] first lists its submissions. It then reads and packs a few of them for each part of the zip, so it
+//! holds no connection while its reader is slow.
 
-mod listing;
 mod packer;
 mod paths;
 
@@ -11,16 +10,17 @@ use std::fs::File;
 use std::io::{Seek, Write};
 
 use judge_relay_store::audit::{self, Action, DONE};
-use judge_relay_store::reports::result_table::sources;
+pub use judge_relay_store::reports::result_table::sources::Extent;
+use judge_relay_store::reports::result_table::sources::{self, Contents};
 use serde_json::json;
 use uuid::Uuid;
 
-pub use self::listing::{Extent, Listing};
 use self::packer::Packer;
 pub use self::packer::Totals;
 use crate::common::retry::operate_again;
 use crate::problems::upload::on_thread;
-use crate::{OperationError, Outcome, Session};
+use crate::reports::results::{ResultFilter, check_scope};
+use crate::{InvalidField, OperationError, Outcome, Session};
 
 /// The most submissions of an export, and the most files. A zip's directory stays in memory until its end.
 const ENTRIES_MAX: usize = 250_000;
@@ -29,6 +29,17 @@ const PART_MAX: usize = 200;
 
 fn too_large() -> OperationError {
     OperationError::NotNow(format!("the zip would have more than {ENTRIES_MAX} files; export one problem at a time"))
+}
+
+async fn list(session: Session<'_>, filter: &ResultFilter, extent: Extent) -> Outcome<Contents> {
+    check_scope(filter)?;
+    if filter.problem_id.is_none() && filter.contest_id.is_none() && filter.course_id.is_none() {
+        let rule = "must be given, unless a contest or a course is";
+        return Err(vec![InvalidField::new("query problem_id", rule)].into());
+    }
+    let session = Session { store_limit: session.store_limit.max(sources::LIST_LIMIT), ..session };
+    let contents = session.store(sources::list(session.pool, session.tenant, filter, extent, ENTRIES_MAX + 1)).await?;
+    if contents.ids.len() + contents.expired.len() > ENTRIES_MAX { Err(too_large()) } else { Ok(contents) }
 }
 
 /// A zip that is being written.
@@ -42,9 +53,9 @@ pub struct Export {
 }
 
 impl Export {
-    /// Records the export of a complete listing in the audit log.
-    pub async fn begin(session: Session<'_>, listing: Listing) -> Outcome<Export> {
-        let Listing { filter, extent, ids, expired, .. } = listing;
+    /// Lists the submissions, and records the export in the audit log.
+    pub async fn begin(session: Session<'_>, filter: &ResultFilter, extent: Extent) -> Outcome<Export> {
+        let Contents { ids, expired } = list(session, filter, extent).await?;
         let packer = on_thread(move || Packer::new(extent, &expired)).await?;
         let target = filter.course_id.as_ref().or(filter.contest_id.as_ref()).or(filter.problem_id.as_ref());
         let action = Action {

@@ -7,14 +7,14 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use chrono::{DateTime, Utc};
 use flate2::Compression;
 use flate2::write::DeflateEncoder;
+use judge_relay_judging::java_outline::Outline;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::heng::request::{Program, Source};
-use judge_relay_store::reports::result_table::sources::StoredSource;
+use judge_relay_store::reports::result_table::sources::{ExpiredResult, Extent, StoredSource};
 use rawzip::time::UtcDateTime;
 use rawzip::{CompressionMethod, ZipArchiveWriter};
 use serde::Serialize;
 
-use super::listing::{ExpiredResult, Extent};
 use super::paths::Names;
 use crate::common::spreadsheet::{BYTE_ORDER_MARK, Dialect};
 
@@ -161,11 +161,17 @@ fn files_of(request: Option<&str>) -> Result<Vec<SourceFile>, &'static str> {
     let Program { source, extension, further_files } = Program::of(request.ok_or("not imported")?).ok_or("damaged")?;
     let Source::Text(text) = source else { return Err("at a URL") };
     let further_files = further_files.unwrap_or_default();
-    let usual_name = || if extension == "java" { "Main.java".to_owned() } else { format!("main.{extension}") };
+    let path = further_files.source_path.unwrap_or_else(|| usual_name(extension, &text));
     let mut files: Vec<_> = further_files.texts.into_iter().map(|(path, text)| SourceFile { path, text }).collect();
     // The last file gives way if two names collide.
-    files.push(SourceFile { path: further_files.source_path.unwrap_or_else(usual_name), text });
+    files.push(SourceFile { path, text });
     Ok(files)
+}
+
+/// javac rejects a public class in a file with another name.
+fn usual_name(extension: &str, text: &str) -> String {
+    let stem = if extension == "java" { Outline::read(text).public_class().unwrap_or("Main") } else { "main" };
+    format!("{stem}.{extension}")
 }
 
 fn line(submission: &StoredSource, source: &str, folder: &str) -> String {
@@ -186,18 +192,17 @@ fn line(submission: &StoredSource, source: &str, folder: &str) -> String {
 }
 
 /// Of the verdict, it is only known whether the problem was solved with it.
-fn line_of_expired(ExpiredResult { cell, user_name }: &ExpiredResult) -> String {
-    let is_accepted = cell.solved_at.is_some() && cell.solved_at == cell.submitted_at;
+fn line_of_expired(result: &ExpiredResult) -> String {
     let cells: [&str; HEADINGS.len()] = [
-        &cell.problem_id,
-        &cell.user_id,
-        user_name.as_deref().unwrap_or_default(),
-        &cell.submission_id.map(|id| id.to_string()).unwrap_or_default(),
-        &cell.submitted_at.map(time).unwrap_or_default(),
+        &result.problem_id,
+        &result.user_id,
+        result.user_name.as_deref().unwrap_or_default(),
+        &result.submission_id.map(|id| id.to_string()).unwrap_or_default(),
+        &time(result.submitted_at),
         "",
         "judged",
-        if is_accepted { Verdict::Accepted.as_str() } else { "" },
-        &score(cell.score),
+        if result.is_accepted { Verdict::Accepted.as_str() } else { "" },
+        &score(result.score),
         "expired",
         "",
     ];

@@ -2,11 +2,17 @@
 
 use std::collections::HashMap;
 
+use judge_relay_base::visible::is_invisible;
 use unicode_normalization::UnicodeNormalization;
+use unicode_normalization::char::is_combining_mark;
 
 /// Windows allows a whole path only 260 characters by default.
-const FOLDER_BYTES_MAX: usize = 80;
-const FILE_BYTES_MAX: usize = 200;
+const FOLDER_CHARACTERS_MAX: usize = 80;
+const FILE_CHARACTERS_MAX: usize = 200;
+/// Linux allows a name 255 bytes, and a number may still be added.
+const BYTES_MAX: usize = 230;
+/// Persian, Sinhala and Malayalam need these between letters.
+const JOINERS: [char; 2] = ['\u{200c}', '\u{200d}'];
 const FORBIDDEN: &str = r#"<>:"/\|?*"#;
 const DEVICES: [&str; 6] = ["CON", "PRN", "AUX", "NUL", "CONIN$", "CONOUT$"];
 const NUMBERED_DEVICES: [&str; 2] = ["COM", "LPT"];
@@ -33,7 +39,7 @@ impl Names {
 
     /// A name that nothing else has. It keeps the extension.
     pub(super) fn file(&mut self, original: &str) -> String {
-        let name = safe(original, FILE_BYTES_MAX);
+        let name = safe(original, FILE_CHARACTERS_MAX);
         let (stem, extension) = name.split_at(name.rfind('.').unwrap_or(name.len()));
         self.unused(stem, extension)
     }
@@ -47,7 +53,7 @@ impl Names {
 
     fn open(&mut self, original: &str) -> &mut Folder {
         let folder = self.folders.remove(original).unwrap_or_else(|| Folder {
-            name: self.unused(&safe(original, FOLDER_BYTES_MAX), ""),
+            name: self.unused(&safe(original, FOLDER_CHARACTERS_MAX), ""),
             content: Names::default(),
         });
         self.folders.entry(original.to_owned()).or_insert(folder)
@@ -55,7 +61,9 @@ impl Names {
 
     fn unused(&mut self, stem: &str, extension: &str) -> String {
         let name = format!("{stem}{extension}");
-        let compared = name.nfkd().collect::<String>().to_uppercase().to_lowercase();
+        // Some file systems ignore invisible characters.
+        let visible = name.nfkd().filter(|character| *character == ' ' || !is_invisible(*character));
+        let compared = visible.collect::<String>().to_uppercase().to_lowercase();
         match *self.uses.entry(compared).and_modify(|uses| *uses += 1).or_insert(1) {
             1 => name,
             uses => self.unused(&format!("{stem} ({uses})"), extension),
@@ -63,14 +71,16 @@ impl Names {
     }
 }
 
-/// A name that is neither hidden, nor an option of a command, nor a device.
-fn safe(original: &str, bytes_max: usize) -> String {
-    let is_allowed = |character: char| {
-        (character.is_alphanumeric() || matches!(character, ' '..='~')) && !FORBIDDEN.contains(character)
-    };
-    let mut name: String =
-        original.nfc().map(|character| if is_allowed(character) { character } else { '_' }).collect();
-    name.truncate(name.floor_char_boundary(bytes_max));
+/// A name that is neither hidden, nor an option of a command, nor a device. It isn't normalized, because a program
+/// opens its files by their exact names.
+fn safe(original: &str, characters_max: usize) -> String {
+    let mut name = String::new();
+    for character in original.chars().take(characters_max) {
+        let extends_letter = !name.is_empty() && (is_combining_mark(character) || JOINERS.contains(&character));
+        let is_text = character.is_alphanumeric() || extends_letter || matches!(character, ' '..='~');
+        name.push(if is_text && !FORBIDDEN.contains(character) { character } else { '_' });
+    }
+    name.truncate(name.floor_char_boundary(BYTES_MAX));
     if name.is_empty() || name.starts_with(['.', '-', ' ']) || is_device(&name) {
         name.insert(0, '_');
     }
@@ -104,17 +114,31 @@ mod tests {
             ("com¹", "_com¹"),
             ("com10", "com10"),
             ("a\u{202e}b", "a_b"),
+            ("\u{200c}.git", "_.git"),
+            ("\u{fe0f}.git", "_.git"),
         ] {
             assert_eq!(Names::default().folder(original), expected);
         }
-        assert_eq!(Names::default().folder(&"李".repeat(27)), "李".repeat(26));
+        assert_eq!(Names::default().folder(&"a".repeat(81)), "a".repeat(80));
+        assert_eq!(Names::default().folder(&"李".repeat(77)), "李".repeat(76));
+    }
+
+    #[test]
+    fn every_script_keeps_its_spelling() {
+        let long_thai = "ณัฐพงษ์ ศรีสวัสดิ์วัฒนากุลชัยเจริญ";
+        for name in ["प्रिया शर्मा", "\u{95b}ोया", "கண்ணன்", "น้ำฝน", long_thai, "علی\u{200c}رضا", "ශ්\u{200d}රී", "e\u{301}"]
+        {
+            let path = format!("{name}/{name}.py");
+            assert_eq!(Names::default().path(&path), path);
+        }
     }
 
     #[test]
     fn folders_stay_distinct() {
         let mut names = Names::default();
         let folders = ["ann", "Ann", "ann (2)", "ann", "é", "e\u{301}", "a/b", "a:b"].map(|id| names.folder(id));
-        assert_eq!(folders, ["ann", "Ann (2)", "ann (2) (2)", "ann", "é", "é (2)", "a_b", "a_b (2)"]);
+        assert_eq!(folders, ["ann", "Ann (2)", "ann (2) (2)", "ann", "é", "e\u{301} (2)", "a_b", "a_b (2)"]);
+        assert_eq!(names.folder("é\u{200d}"), "é\u{200d} (3)");
     }
 
     #[test]

@@ -94,13 +94,14 @@ pub async fn read(pool: &Pool, query: PageQuery<'_>) -> StoreResult<CellPage> {
     connection.transaction(async |connection| read_in(connection, query).await).await
 }
 
-async fn apply_settings(connection: &mut AsyncPgConnection) -> StoreResult<()> {
-    Ok(connection.batch_execute(SETTINGS).await?)
+/// Applies the settings to a new transaction. Returns whether retention has deleted any verdict.
+async fn begin_read(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
+    connection.batch_execute(SETTINGS).await?;
+    Ok(Sql::fixed(HAS_EXPIRED).get_result(connection).await?)
 }
 
 async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> StoreResult<CellPage> {
-    apply_settings(connection).await?;
-    let has_expired: bool = Sql::fixed(HAS_EXPIRED).get_result(connection).await?;
+    let has_expired = begin_read(connection).await?;
 
     let users = sql_file!(
         "users.sql",
@@ -117,16 +118,7 @@ async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> St
     let last_user = users.into_iter().nth_back(1).filter(|_| has_next);
 
     connection.batch_execute(READ_AHEAD).await?;
-    let cells = sql_file!(
-        "cells.sql",
-        in_scope = query.in_scope(),
-        has_expired,
-        problem_id = &query.filter.problem_id,
-        deadline = query.filter.to,
-        trust_submitted_at = query.filter.trust_submitted_at,
-        tenant = query.tenant,
-        last_user = &last_user
-    );
+    let cells = sql_file!("cells.sql", entries = query.entries(has_expired), last_user = &last_user);
     let cells: Vec<Cell> = cells.load(connection).await?;
 
     let mut late = Vec::new();
@@ -178,6 +170,18 @@ impl<'a> PageQuery<'a> {
     fn in_time(self) -> Sql<'a> {
         sql_file!(
             "in_time.sql",
+            deadline = self.filter.to,
+            trust_submitted_at = self.filter.trust_submitted_at,
+            tenant = self.tenant
+        )
+    }
+
+    fn entries(self, has_expired: bool) -> Sql<'a> {
+        sql_file!(
+            "entries.sql",
+            in_scope = self.in_scope(),
+            has_expired,
+            problem_id = &self.filter.problem_id,
             deadline = self.filter.to,
             trust_submitted_at = self.filter.trust_submitted_at,
             tenant = self.tenant

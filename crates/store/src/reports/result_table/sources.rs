@@ -1,39 +1,118 @@
 //! The programs behind a table, for an export. No transaction outlasts a call.
 
+use std::time::Duration;
+
 use chrono::{DateTime, Utc};
-use diesel_async::{AsyncConnection, RunQueryDsl};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
+use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{PageQuery, READ_LIMIT, ResultFilter, apply_settings};
-use crate::db::sql::{row, sql, sql_file};
+use super::{PageQuery, ResultFilter, begin_read};
+use crate::db::sql::{decoded, json_row, row, sql, sql_file};
 use crate::{Pool, StoreResult};
 
+/// The timeout of a listing, as in [`LIST_SETTINGS`]. Unlike a page of the table, it reads the whole scope.
+pub const LIST_LIMIT: Duration = Duration::from_secs(60);
+const LIST_SETTINGS: &str = "set local statement_timeout = '60s'";
 /// One read ends with the request that exceeds this total.
 const READ_BYTES: i64 = 2 << 20;
 
-/// The ids of the filter's stored submissions below `before`, the highest first. Cancelled and excluded ones are among
-/// them.
-pub async fn ids(pool: &Pool, tenant: &str, filter: &ResultFilter, before: Uuid, limit: u16) -> StoreResult<Vec<Uuid>> {
-    let all_users = PageQuery { tenant, filter, after: "", limit };
-    let statement = sql!(
-        "select id from submissions
-         where id < {before} and ({problem_id}::text is null or problem_id = {problem_id}) and {in_time} and {in_scope}
-         order by id desc
-         limit {limit}",
-        before,
-        problem_id = &filter.problem_id,
-        in_time = all_users.in_time(),
-        in_scope = all_users.in_scope(),
-        limit = i64::from(limit)
-    );
+/// Which submissions of a user and problem are exported.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Extent {
+    /// The graded hand-in, the one that earned the result, or else the newest.
+    Counted,
+    /// Also failed, cancelled and excluded ones.
+    All,
+}
+
+/// What an export contains.
+#[derive(Default)]
+pub struct Contents {
+    /// The stored submissions.
+    pub ids: Vec<Uuid>,
+    pub expired: Vec<ExpiredResult>,
+}
+
+json_row! {
+    /// A result whose submission retention has deleted.
+    #[derive(Deserialize)]
+    pub struct ExpiredResult {
+        pub user_id: String,
+        pub user_name: Option<String>,
+        pub problem_id: String,
+        pub submission_id: Option<Uuid>,
+        pub submitted_at: DateTime<Utc>,
+        pub score: Option<f64>,
+        pub is_accepted: bool,
+    }
+}
+
+/// Lists the filter's whole scope from one snapshot. It stops after `limit` submissions, or as many results.
+pub async fn list(
+    pool: &Pool,
+    tenant: &str,
+    filter: &ResultFilter,
+    extent: Extent,
+    limit: usize,
+) -> StoreResult<Contents> {
+    let all_users = PageQuery { tenant, filter, after: "", limit: 0 };
+    let limit = i64::try_from(limit).unwrap_or(i64::MAX);
     let mut connection = pool.get().await?;
-    connection.expect_statements_up_to(READ_LIMIT);
-    connection
-        .transaction(async |connection| {
-            apply_settings(connection).await?;
-            Ok(statement.load(connection).await?)
-        })
-        .await
+    connection.expect_statements_up_to(LIST_LIMIT);
+    connection.transaction(async |connection| list_in(connection, all_users, extent, limit).await).await
+}
+
+async fn list_in(
+    connection: &mut AsyncPgConnection,
+    query: PageQuery<'_>,
+    extent: Extent,
+    limit: i64,
+) -> StoreResult<Contents> {
+    let has_expired = begin_read(connection).await?;
+    connection.batch_execute(LIST_SETTINGS).await?;
+    let mut contents = Contents::default();
+    if extent == Extent::Counted || has_expired {
+        let exported = sql_file!(
+            "exported.sql",
+            entries = query.entries(has_expired),
+            with_hand_ins = extent == Extent::Counted,
+            tenant = query.tenant,
+            limit
+        );
+        for (stored_id, expired) in exported.load::<(Option<Uuid>, Option<String>)>(connection).await? {
+            contents.ids.extend(stored_id);
+            contents.expired.extend(expired.as_deref().map(decoded).transpose()?);
+        }
+    }
+    if extent == Extent::All {
+        let stored = sql!(
+            "select id from submissions
+             where ({problem_id}::text is null or problem_id = {problem_id}) and {in_time} and {in_scope}
+             order by id desc
+             limit {limit}",
+            problem_id = &query.filter.problem_id,
+            in_time = query.in_time(),
+            in_scope = query.in_scope(),
+            limit
+        );
+        contents.ids = stored.load(connection).await?;
+    }
+    Ok(contents)
+}
+
+/// Records that these submissions have just given their hand-ins a grade. Deleted ones are ignored.
+pub async fn record_graded(pool: &Pool, ids: &[Uuid]) -> StoreResult<()> {
+    let statement = sql!(
+        "insert into graded_submissions (submission_id, graded_at)
+         select s.id, clock_timestamp()
+         from unnest({ids}::uuid[]) as given (id), lateral (select id from submissions where id = given.id for key share) s
+         order by s.id
+         on conflict (submission_id) do update set graded_at = excluded.graded_at",
+        ids
+    );
+    statement.execute(&mut pool.get().await?).await?;
+    Ok(())
 }
 
 row! {

@@ -1,5 +1,7 @@
 -- Locks and returns the next submissions to delete. They count nowhere, their events have left, and nothing is on its
 -- way that would name an unknown submission. Replicas store such a result with its output, and raise an alert.
+--
+-- `retry_seconds`: how long the judge may take to retry a result callback
 
 select s.id
 from submissions s
@@ -20,21 +22,21 @@ where {is_erased}
     and not exists (
         select from judge_attempts a join withdrawn_jobs using (judge_id) where a.submission_id = s.id offset 0
     )
-    -- A judge repeats a result within 5 s if it has missed the response, as when a replica crashes. And the intent of a
-    -- cancelled submission may still be in its stream. So a replica must have been running for a while since the
-    -- judging ended, unless that was long ago.
+    -- A judge retries a result if it missed the response, as when a replica crashes. And the job row of a cancelled
+    -- submission may still be in its stream. So a replica must have been running for a while since the judging ended,
+    -- unless that was long ago.
     and not exists (
         select
         from (
-            select finished_at as ended_at from judge_attempts where submission_id = s.id
+            select finished_at as ended_at, {retry_seconds}::int as seconds from judge_attempts where submission_id = s.id
             union all
-            select applied_at from results where submission_id = s.id
+            select applied_at, {retry_seconds} from results where submission_id = s.id
             union all
-            select published_at from outbox_events where aggregate_id = s.id and destination <> 'events'
+            select published_at, 10 from outbox_events where aggregate_id = s.id and destination <> 'events'
         ) judging
         where ended_at > clock_timestamp() - interval '10 minutes'
             and not exists (
-                select from instances where heartbeat_at > greatest(started_at, ended_at) + interval '10 seconds'
+                select from instances where heartbeat_at > greatest(started_at, ended_at) + seconds * interval '1 second'
             )
         offset 0
     )

@@ -3,9 +3,13 @@
 //! Nothing records the progress. Each step finds the next work in the tables, so an erasure continues after a crash,
 //! and also undoes what a rejudge starts meanwhile.
 
+pub mod other_users;
+pub mod recent;
+
 use std::time::Duration;
 
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
+use judge_relay_judging::job::Feature;
 use judge_relay_protocol::SubmissionId;
 use serde_json::json;
 use uuid::Uuid;
@@ -13,7 +17,7 @@ use uuid::Uuid;
 use crate::audit::{self, Action, DONE};
 use crate::db::hidden_tenant::{HiddenTenant, owner_unless_run};
 use crate::db::sql::{Sql, row, sql, sql_file};
-use crate::delivery::counters;
+use crate::delivery::{controller, counters};
 use crate::operator::cancel::{self, TOGETHER_MAX};
 use crate::operator::exclusions::{self, ExclusionChange, ExclusionOrder};
 use crate::reports::search::index;
@@ -24,6 +28,10 @@ pub const STATEMENT_LIMIT: Duration = Duration::from_secs(10);
 const SETTINGS: &str = "set local statement_timeout = '10s';
                         set local plan_cache_mode = force_custom_plan;
                         set local judge_relay.skip_archive = 'on'";
+/// The judger retries a result callback after a timeout of 10 seconds and a pause of up to 5.
+const JUDGER_RETRY_SECONDS: i32 = 20;
+/// heng-controller retries one after 30 to 70 seconds.
+const HENG_RETRY_SECONDS: i32 = 80;
 /// Stands for the user in the audit log.
 const TARGET: &str = "the erasure of a user";
 
@@ -91,6 +99,10 @@ pub struct Remaining {
     pub scopes: Vec<ScopeCounts>,
 }
 
+async fn apply_settings(connection: &mut AsyncPgConnection) -> StoreResult<()> {
+    Ok(connection.batch_execute(SETTINGS).await?)
+}
+
 pub async fn remaining(pool: &Pool, user: UserInScope<'_>) -> StoreResult<Remaining> {
     let by_scope = sql_file!("count.sql", tenant = user.tenant, user_id = user.user_id);
     let hidden = sql!(
@@ -102,7 +114,7 @@ pub async fn remaining(pool: &Pool, user: UserInScope<'_>) -> StoreResult<Remain
     connection.expect_statements_up_to(STATEMENT_LIMIT);
     connection
         .transaction(async |connection| {
-            connection.batch_execute(SETTINGS).await?;
+            apply_settings(connection).await?;
             let mut scopes: Vec<ScopeCounts> = by_scope.load(connection).await?;
             let is_total = |row: &ScopeCounts| (&*row.kind, &*row.id) == user.scope().unwrap_or(("all", ""));
             let total = scopes.iter().find(|row| is_total(row));
@@ -110,6 +122,29 @@ pub async fn remaining(pool: &Pool, user: UserInScope<'_>) -> StoreResult<Remain
             let expired = total.map_or(0, |row| row.expired);
             scopes.retain(|row| if user.scope().is_some() { is_total(row) } else { !is_total(row) });
             Ok(Remaining { submissions, expired, shadows_and_runs: hidden.get_result(connection).await?, scopes })
+        })
+        .await
+}
+
+/// Whether the erasure has anything to delete.
+pub async fn is_stored(pool: &Pool, user: UserInScope<'_>) -> StoreResult<bool> {
+    let (scope_kind, scope_id) = user.scope().unzip();
+    let statement = sql_file!(
+        "is_stored.sql",
+        is_erased = user.is_erased(),
+        of_user = user.of_user(),
+        in_scope = user.in_scope(),
+        tenant = user.tenant,
+        user_id = user.user_id,
+        scope_kind,
+        scope_id
+    );
+    let mut connection = pool.get().await?;
+    connection.expect_statements_up_to(STATEMENT_LIMIT);
+    connection
+        .transaction(async |connection| {
+            apply_settings(connection).await?;
+            Ok(statement.get_result(connection).await?)
         })
         .await
 }
@@ -127,12 +162,16 @@ pub enum Step {
 
 /// Takes the next step, and records in the audit log what it has changed.
 pub async fn step(pool: &Pool, user: UserInScope<'_>, by: &str) -> StoreResult<Step> {
+    recent::record(pool, user).await?;
     if cancel_open(pool, user, by).await? || exclude_counted(pool, user, by).await? {
         return Ok(Step::Progress { deleted: 0 });
     }
+    let is_judger = controller::features(pool).await?.is_some_and(|features| features.has(Feature::Jobs));
+    let retry_seconds = if is_judger { JUDGER_RETRY_SECONDS } else { HENG_RETRY_SECONDS };
     let mut connection = pool.get().await?;
     connection.expect_statements_up_to(STATEMENT_LIMIT);
-    let step = connection.transaction(async |connection| delete_next(connection, user, by).await).await?;
+    let step =
+        connection.transaction(async |connection| delete_next(connection, user, by, retry_seconds).await).await?;
     drop(connection);
     // The replicas would do both soon. This way they are done when the erasure ends.
     if matches!(step, Step::Progress { .. }) {
@@ -186,10 +225,20 @@ fn batch_size() -> i64 {
     i64::try_from(TOGETHER_MAX).unwrap_or(i64::MAX)
 }
 
-async fn delete_next(connection: &mut AsyncPgConnection, user: UserInScope<'_>, by: &str) -> StoreResult<Step> {
-    connection.batch_execute(SETTINGS).await?;
-    let lock =
-        sql_file!("lock_deletable.sql", is_erased = user.is_erased(), tenant = user.tenant, limit = batch_size());
+async fn delete_next(
+    connection: &mut AsyncPgConnection,
+    user: UserInScope<'_>,
+    by: &str,
+    retry_seconds: i32,
+) -> StoreResult<Step> {
+    apply_settings(connection).await?;
+    let lock = sql_file!(
+        "lock_deletable.sql",
+        is_erased = user.is_erased(),
+        tenant = user.tenant,
+        retry_seconds,
+        limit = batch_size()
+    );
     let ids: Vec<Uuid> = lock.load(connection).await?;
     if !ids.is_empty() {
         let is_hidden = HiddenTenant::Shadows.matches_column("d.tenant");

@@ -63,6 +63,20 @@ const KINDS: &[Kind] = &[
         },
     },
     Kind {
+        table: "recent_erasures",
+        days: |_| 7,
+        sql: |days, limit| {
+            sql!(
+                "delete from recent_erasures where ctid = any(array(
+                 select ctid from recent_erasures
+                 where erased_at < (select clock_timestamp() - {days} * interval '1 day')
+                 limit {limit}))",
+                days,
+                limit
+            )
+        },
+    },
+    Kind {
         table: "journey_statistics",
         days: |_| 1,
         sql: |days, limit| sql_file!("expire_journey_statistics.sql", days, limit),

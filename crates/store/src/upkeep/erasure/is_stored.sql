@@ -1,0 +1,15 @@
+-- Returns whether the erasure has anything to delete.
+--
+-- `scope_kind`, `scope_id`: the contest or course, or null for the whole tenant
+
+select
+    exists (select from submissions where {is_erased})
+    or {scope_kind}::text is null and (
+        exists (select from user_stats_now where {of_user})
+        or exists (select from names where (tenant, kind, id) = ({tenant}, 'user', {user_id}))
+    )
+    -- The counters of a contest or course leave out compile errors, which can have a score.
+    or exists (select from user_stats_now where {of_user}) and (
+        exists (select from scope_user_stats_now where {of_user} and (scope_kind, scope_id) = ({scope_kind}, {scope_id}))
+        or exists (select from counted_scores where {of_user} and {in_scope})
+    )

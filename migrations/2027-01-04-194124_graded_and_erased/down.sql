@@ -1,0 +1,2 @@
+drop table recent_erasures;
+drop table graded_submissions;
