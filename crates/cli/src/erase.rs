@@ -50,23 +50,24 @@ pub(super) fn erase(arguments: &Arguments) -> ExitCode {
 }
 
 async fn finish(session: Session<'_>, command: &EraseUser) -> Outcome<CommandOutput> {
-    let mut deleted = 0;
-    let mut found = false;
+    let work = async || operate_again(async || erasure::erase(session, command.clone().into()).await).await;
+    // Only the first response says what was there to begin with.
+    let first = work().await?;
+    let mut progress = first.clone();
+    let mut deleted = first.deleted;
     let mut has_warned = false;
-    loop {
-        let progress = operate_again(async || erasure::erase(session, command.clone().into()).await).await?;
-        deleted += progress.deleted;
-        found |= progress.found;
-        if progress.finished {
-            let erasure = Erasure { found, deleted, ..progress };
-            return Ok(CommandOutput::of(&erasure, final_text(command, &erasure), true));
-        }
+    while !progress.finished {
         err!("Still stored: {}.", counts(&progress));
         if let Some(warning) = progress.warning.filter(|_| !has_warned) {
             err!("{warning}");
             has_warned = true;
         }
+        progress = work().await?;
+        deleted += progress.deleted;
     }
+    let Erasure { found, similar_users, other_scopes, .. } = first;
+    let erasure = Erasure { found, deleted, similar_users, other_scopes, ..progress };
+    Ok(CommandOutput::of(&erasure, final_text(command, &erasure), true))
 }
 
 fn counts(Erasure { submissions, expired, shadows_and_runs, .. }: &Erasure) -> String {

@@ -2,8 +2,8 @@
 
 use judge_relay_judging::job::Features;
 use judge_relay_protocol::submission::Applied;
-use judge_relay_store::delivery::controller;
 use judge_relay_store::delivery::submissions::{self, Mode, NewSubmission};
+use judge_relay_store::delivery::{controller, counters};
 use judge_relay_store::operator::cancel;
 use judge_relay_store::recovery::reconciliation;
 use judge_relay_store::reports::search::index;
@@ -315,6 +315,9 @@ async fn the_command_suggests_other_ids() {
     let database = TestDatabase::fresh().await;
     database.judged(of_user("Old Timer", "cs1"), "Accepted").await;
     expire_all(&database).await;
+    // The replicas sum the counters, and the search forgets the user.
+    counters::sum(&database.pool, counters::SUM_VERDICTS_MAX).await.unwrap();
+    database.execute("delete from names").await;
     let mut from_canvas = of_user("4711", "cs1");
     from_canvas.options.user_name = Some("Berg, Jon".to_owned());
     let others = ["Eva Twin", "Eva Twin (71)", "Eva Twin (B)", "Eva Twine"].map(|user| of_user(user, "cs1"));

@@ -16,8 +16,8 @@ use crate::{Outcome, Session, command};
 const WORK_FOR: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(500);
 
-const SHARED_IDS: &str = "An id from Moodle is a name, which several people may have. If these contests and courses \
-    are not all one person's, erase the user in one of them at a time.";
+const SHARED_IDS: &str = "An ID from Moodle is a name, which several people can share. If these contests and courses \
+    don't all belong to one person, erase the user in one of them at a time.";
 const WAITING: &str = "The rest can be deleted once its events are published and the judge can't resend a result. With \
     heng-controller, that takes 80 seconds after the last verdict. If it takes several minutes, check the status: a \
     replica must be running, and no event may be in quarantine.";
