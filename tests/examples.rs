@@ -29,13 +29,14 @@ use tempfile::NamedTempFile;
 const LIMIT: Duration = Duration::from_secs(900);
 
 /// The pages whose examples need real judging. The others choose verdicts and delays with comments, as the fake controller reads them.
-const REALLY_JUDGED: [&str; 8] = [
+const REALLY_JUDGED: [&str; 9] = [
     "README.md",
     "docs/guides/exercises.md",
     "docs/guides/explanations.md",
     "docs/guides/problems.md",
     "docs/guides/results.md",
     "docs/guides/runs.md",
+    "docs/operating/erasure.md",
     "docs/reference/languages.md",
     "docs/reference/request.md",
 ];
