@@ -66,8 +66,7 @@ pub(super) struct Arguments {
     /// Fill only the empty cells of --gradebook, so that the grades that you have changed by hand stay.
     #[arg(long, requires = "gradebook")]
     pub(super) keep_grades: bool,
-    /// For a folder: give zeros although nobody earns anything, and no solution in their language has passed the
-    /// problem.
+    /// For a folder: give the zeros that would be withheld because the problem may be at fault.
     #[arg(long, requires = "problem", conflicts_with = "user")]
     pub(super) write_zeros: bool,
     /// For a folder: first rejudge the submissions in the course or contest that an older version of the problem has

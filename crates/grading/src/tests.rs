@@ -92,7 +92,7 @@ fn check_agreement(cases: &[Case], maximum: f64, problem_points: Option<Points>,
         let feedback = text_of_grade(&outcomes[at]);
         let Ok(grade) = printed.parse::<f64>() else {
             assert_eq!(cells[GRADE], case.cell);
-            assert!(rows[at].remark.is_some() && !feedback.contains(char::is_numeric), "{feedback}");
+            assert!(rows[at].remark().is_some() && !feedback.contains(char::is_numeric), "{feedback}");
             continue;
         };
         assert!(cells[GRADE].split('.').nth(1).is_none_or(|decimals| decimals.len() <= 2), "{}", cells[GRADE]);

@@ -75,6 +75,7 @@ fn print(progress: Progress<'_>, next_line_at: &Cell<Instant>) {
             let choice = result.choice.as_ref().map(|choice| format!("; {choice}")).unwrap_or_default();
             err!("[{done}/{total}] {}", visible::line(&format!("{}: {outcome}{note}{choice}", result.program.user)));
         }
+        Progress::Verifying => err!("waiting for the verification of the problem's solutions"),
         Progress::Hint(hint) => err!("hint: {hint}"),
         Progress::Note(line) | Progress::Warning(line) => err!("{}", visible::line(&line)),
         Progress::Submitting { .. } => {}

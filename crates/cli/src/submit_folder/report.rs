@@ -6,8 +6,8 @@ use judge_relay_base::{table, visible};
 use judge_relay_grading::download::platforms::Platform;
 use judge_relay_grading::feedback::{self, Written, is_zipped};
 use judge_relay_grading::gradebook::Summary;
-use judge_relay_grading::grades::class::Warning;
 use judge_relay_grading::grades::table::{Row, Table};
+use judge_relay_grading::grades::warning::Warning;
 use judge_relay_grading::hand_ins::skip::Skip;
 use judge_relay_grading::output_file;
 use judge_relay_grading::projects::doubts::Doubt;
@@ -83,10 +83,10 @@ fn warning_text(warning: &Warning) -> String {
     visible_lines(&lines)
 }
 
-fn statistics_text(Report { problem, statistics, .. }: &Report) -> String {
+fn statistics_text(Report { problem, unchecked, statistics, .. }: &Report) -> String {
     let version = problem.version.map(|number| format!(", version {number}")).unwrap_or_default();
     let first = format!("problem: {}{version}", named(&problem.problem_id, problem.name.as_deref()));
-    visible_lines(&[vec![first], statistics.lines()].concat())
+    visible_lines(&[vec![first], Vec::from_iter(unchecked.note()), statistics.lines()].concat())
 }
 
 fn visible_lines(lines: &[String]) -> String {
@@ -133,6 +133,7 @@ fn json_of(report: &Report) -> Value {
     json!({
         "problem": report.problem,
         "problem_warnings": report.warnings.iter().map(warning).collect::<Value>(),
+        "unchecked": report.unchecked,
         "statistics": report.statistics,
         "submissions": report.graded.iter().map(submission).collect::<Value>(),
         "skipped": report.skipped.iter().map(skip).collect::<Value>(),

@@ -75,6 +75,8 @@ function removeUnneeded(place, report) {
     table: report.column === null,
     outdated: report.outdated,
     faulty: report.problem_warnings.length > 0,
+    "unchecked-outputs": report.unchecked.expected_outputs,
+    "unchecked-drivers": !report.unchecked.expected_outputs && report.unchecked.drivers.length > 0,
     warnings: report.warnings.length > report.problem_warnings.length,
     figures: report.statistics.graded > 0 || report.statistics.failed_cases.length > 0,
     grades: report.statistics.graded > 0,
@@ -162,6 +164,7 @@ async function showGrades(form, report, scope, labels) {
     "grades-counts",
     [platform, fill(labels.handIns, handIns.length), fill(labels.needTeacher, toCheck)].join(" · "),
   );
+  setText("grades-unchecked-drivers", fill(labels.uncheckedDrivers, report.unchecked.drivers.join(", ")));
   setText("grades-column", fill(labels.column, report.column));
   document.getElementById("grades-rows")?.append(...handIns.map((one) => handInRow(form, one, labels)));
   showProblem(form, report, labels);

@@ -105,10 +105,11 @@ async function gradeToEnd(form, request, bar, labels) {
   let fruitless = 0;
   let delay = "";
   /** @param {ApiObject} progress */
-  const showProgress = ({ done, total, waiting }) => {
+  const showProgress = ({ done, total, waiting, verifying }) => {
     if (!total) return;
     mostDone = Math.max(mostDone, done);
     delay = waiting ? labels.waiting : "";
+    if (verifying) delay = labels.verifying;
     bar.value = mostDone / total;
     setText("grading-status", `${fill(labels.judging, `${mostDone} / ${total}`)} ${delay}`);
   };

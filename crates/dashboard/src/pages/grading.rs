@@ -118,6 +118,8 @@ fn script_labels(context: &PageContext) -> String {
         "sending": context.label(L::GradingSends),
         "judging": context.label(L::GradingJudges),
         "waiting": context.label(L::GradingWaits),
+        "verifying": context.label(L::GradingVerifies),
+        "uncheckedDrivers": context.label(L::UncheckedDrivers),
         "queued": context.label(L::GradingIsQueued),
         "resuming": context.label(L::GradingResumes),
         "unfinished": context.label(L::GradingIsUnfinished),

@@ -28,6 +28,8 @@ fn summary(context: &PageContext) -> Markup {
             }
         }
         p #grades-counts {}
+        p.quiet data-if="unchecked-outputs" { (context.label(L::UncheckedOutputs)) " " code { "submissions/accepted/" } }
+        p.quiet #grades-unchecked-drivers data-if="unchecked-drivers" {}
     } }
 }
 

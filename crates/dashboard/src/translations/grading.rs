@@ -18,7 +18,7 @@ labels! {
         "可选：Moodle 的评分工作表，或 Canvas 导出的成绩册。"
     ScaleGrades "Scale to the assignment's maximum" "按作业满分换算"
     KeepGrades "Keep the grades that the gradebook has" "保留成绩册中已有的成绩"
-    WriteZeros "Give zeros even if nobody earns anything" "即使无人得分也给出 0 分"
+    WriteZeros "Give zeros even if the problem may be at fault" "即使题目可能有误也给出 0 分"
     FilePattern "File pattern" "文件匹配模式"
     FilePatternHelp
         "Optional: chooses each student's main file. For example, in Moodle:"
@@ -38,6 +38,7 @@ labels! {
     GradingWaits
         "A verdict takes long. The page Overview shows whether judging is held up."
         "评测结果迟迟未出。总览页面会显示评测是否受阻。"
+    GradingVerifies "Waiting up to a minute for the problem's verification." "正在等待题目验证，最多一分钟。"
     GradingIsQueued
         "Other gradings are running. Yours begins as soon as one has ended; keep this page open."
         "其他评分正在进行。其中一个结束后即开始您的评分；请保持本页面打开。"
@@ -60,6 +61,11 @@ labels! {
         "You have not downloaded both of its files. To see it again, send the same files."
         "您尚未下载它的两个文件。如需再次查看，请重新发送相同的文件。"
     CheckTheProblem "Check the problem before you use these grades" "使用这些成绩之前，请先检查题目"
+    UncheckedOutputs
+        "Nothing has checked the expected outputs, because the problem has no model solution that can be run. Add one \
+         in this folder:"
+        "题目没有可运行的标准解答，因此期望输出未经检查。请在此文件夹中添加一份："
+    UncheckedDrivers "No model solution has checked the driver for: {}." "以下语言的驱动程序未经标准解答检查：{}。"
     CorrectedProblem "The corrected problem, as a zip" "修正后的题目压缩包"
     UploadCorrection "Upload the correction" "上传修正后的题目"
     GradesAreOutdated

@@ -3,6 +3,7 @@
 use super::*;
 use crate::grades::hand_in::{Gap, HandIn, Score};
 use crate::grades::table::{Row, Table};
+use crate::projects::causes::{Cause, Diagnosis, Loss};
 use crate::projects::graded::Withheld;
 
 const ENGLISH: &str = "Identifier,Full name,Status,Grade,Maximum grade,Grade can be changed,Feedback comments";
@@ -264,10 +265,15 @@ fn a_name_is_no_formula() {
 #[test]
 fn lost_points_show_their_cause() {
     let gradebook = only_ann(",12,Yes", Policy::default()).unwrap();
-    for (points, line) in [(0.0, "Ann|0|crashed; a note"), (1.0, "Ann|1|fails cases 2, 3: crashed; a note")] {
-        let causes = ["crashed".to_owned()].into();
-        let notes = ["a note".to_owned()].into();
-        let ann = HandIn { causes, failed_cases: vec![2, 3], notes, ..hand_in(Some("Ann"), points) };
+    let crash = Loss { cause: Cause::Crashed { error: None, is_in_every_case: false }, cases: vec![2, 3] };
+    let wrong = Loss { cause: Cause::Verdict("wrong_answer".to_owned()), cases: vec![4] };
+    for (points, losses, line) in [
+        (0.0, vec![crash.clone()], "Ann|0|crashed; a note"),
+        (1.0, vec![crash.clone()], "Ann|1|fails cases 2, 3: crashed; a note"),
+        (0.0, vec![crash, wrong], "Ann|0|fails cases 2, 3: crashed; fails case 4: wrong answer; a note"),
+    ] {
+        let diagnosis = Diagnosis { losses, ..Diagnosis::default() };
+        let ann = HandIn { diagnosis, doubts: vec!["a note".to_owned()], ..hand_in(Some("Ann"), points) };
         assert_eq!(fill(&gradebook, [(1, ann)]).1[0], line);
     }
 }

@@ -10,11 +10,9 @@ use uuid::Uuid;
 use crate::download::Download;
 use crate::download::platforms::{Layout, PlatformPath};
 use crate::hand_ins::skip::Skip;
+use crate::projects::causes::Diagnosis;
 use crate::projects::doubts::Doubt;
-use crate::projects::graded::{Graded, Withheld};
-
-/// It is more than a remark lists.
-const CASES_KEPT: usize = 20;
+use crate::projects::graded::{Caveat, Graded, Withheld};
 
 /// The result of a program. The better one is the greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -70,12 +68,10 @@ pub struct HandIn {
     pub submission_id: Option<Uuid>,
     /// Names the start, if the teacher may expect another one.
     pub choice: Option<String>,
-    /// Why it has failed.
-    pub causes: Vec<String>,
-    /// The numbers of the cases in which it has lost points.
-    pub failed_cases: Vec<usize>,
+    pub diagnosis: Diagnosis,
+    pub caveat: Option<Caveat>,
     /// The doubts that withhold no grade.
-    pub notes: Vec<String>,
+    pub doubts: Vec<String>,
     pub gap: Option<Gap>,
     pub withheld: Option<Withheld>,
     /// Whether the teacher has kept its verdict from an older version of the problem.
@@ -118,9 +114,8 @@ impl Run<'_> {
             if !one.is_excluded {
                 hand_in.best = hand_in.best.max(Score::of(one));
                 hand_in.choice.clone_from(&one.choice);
-                hand_in.causes.clone_from(&one.causes);
-                hand_in.failed_cases = one.cases_not_passed().take(CASES_KEPT).collect();
-                hand_in.notes.extend(one.caveat.filter(|_| one.withheld.is_none()).map(|why| why.to_string()));
+                hand_in.diagnosis.clone_from(&one.diagnosis);
+                hand_in.caveat = hand_in.caveat.or(one.caveat.filter(|_| one.withheld.is_none()));
                 hand_in.withheld = hand_in.withheld.or(one.withheld);
                 hand_in.is_verdict_kept |= one.is_verdict_kept;
                 if one.verdict.is_none() {
@@ -136,7 +131,7 @@ impl Run<'_> {
         for doubt in self.doubts {
             match self.owner(&mut all, &doubt.file, Some(&doubt.user)) {
                 Some(hand_in) if doubt.withholds_grade => _ = hand_in.gap.get_or_insert(Gap::Doubted(doubt.remark())),
-                Some(hand_in) => hand_in.notes.push(doubt.remark()),
+                Some(hand_in) => hand_in.doubts.push(doubt.remark()),
                 None => {}
             }
         }

@@ -2,10 +2,13 @@
 
 pub mod assignment;
 pub mod class;
+pub mod evidence;
 pub mod hand_in;
 pub mod outcome;
+pub mod remark;
 pub mod statistics;
 pub mod table;
+pub mod warning;
 
 use judge_relay_judging::problem::scoring::Points;
 

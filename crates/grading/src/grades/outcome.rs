@@ -25,7 +25,7 @@ pub enum Grade {
     Solved(bool),
 }
 
-#[derive(Debug, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum NoGrade {
     #[error(transparent)]
     Gap(Gap),

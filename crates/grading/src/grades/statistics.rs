@@ -6,9 +6,10 @@ use judge_relay_judging::problem::scoring::Points;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::class::{case_label, is_current};
+use super::class::is_current;
 use super::outcome::Grade;
 use super::rounded;
+use super::warning::NamedCase;
 use crate::projects::graded::{CaseResult, Graded};
 
 const RANGES: u64 = 5;
@@ -92,7 +93,8 @@ impl Statistics {
             lines.push(format!("  {:>width$} |{bar} {}", label(range), range.count));
         }
         for FailedCase { number, name, failed, ran } in &self.failed_cases {
-            lines.push(format!("case {} is failed by {failed} of {ran}", case_label(*number, Some(name))));
+            let case = NamedCase { number: *number, name: name.clone() };
+            lines.push(format!("case {case} is failed by {failed} of {ran}"));
         }
         lines
     }

@@ -1,16 +1,14 @@
 //! The table of hand-ins, for the terminal, for `--json` and for the API.
 
 use judge_relay_judging::problem::scoring::Points;
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use uuid::Uuid;
 
 use super::assignment::Lock;
-use super::hand_in::{HandIn, Score};
 use super::outcome::{Grade, Outcome};
+use super::remark::Remark;
 use super::rounded;
-use crate::projects::doubts::list;
 
-const KEPT_VERDICT: &str = "you have kept this verdict from an older version of the problem";
 const HEAD: [&str; 6] = ["student", "grade", "replaces", "status", "can be changed", "remark"];
 
 /// An item of the field `hand_ins` of `--json`.
@@ -26,7 +24,8 @@ pub struct Row {
     pub replaces: Option<Points>,
     pub status: Option<String>,
     pub can_be_changed: Option<String>,
-    pub remark: Option<String>,
+    #[serde(rename = "remark", serialize_with = "serialize_as_text")]
+    pub remarks: Vec<Remark>,
     #[serde(skip)]
     pub submission_id: Option<Uuid>,
     #[serde(skip)]
@@ -45,15 +44,6 @@ pub enum Need {
 impl Row {
     pub fn of(outcome: &Outcome<'_>) -> Row {
         let Outcome { hand_in, student, grade } = outcome;
-        let mut remarks = Vec::from_iter(grade.as_ref().err().map(ToString::to_string));
-        remarks.extend(hand_in.choice.clone().filter(|_| grade.is_ok()));
-        if hand_in.withheld.is_none() {
-            remarks.extend(hand_in.is_verdict_kept.then(|| KEPT_VERDICT.to_owned()));
-            if grade.is_ok() || hand_in.best.is_some_and(Score::is_zero) {
-                remarks.extend(lost_points(hand_in));
-            }
-        }
-        remarks.extend(hand_in.notes.iter().cloned());
         let is_named_by_path = hand_in.name.is_some() && !hand_in.users.is_empty() && outcome.gets_feedback();
         let status = student.and_then(|student| student.status.clone());
         Row {
@@ -68,16 +58,21 @@ impl Row {
                 Some(Lock::Unknown(word)) => Some(word.clone()),
                 _ => None,
             },
-            remark: (!remarks.is_empty()).then(|| remarks.join("; ")),
+            remarks: Remark::all_of(outcome),
             submission_id: hand_in.submission_id,
             need: if outcome.lacks_grade() {
                 Need::Grade
-            } else if hand_in.notes.is_empty() {
+            } else if hand_in.caveat.is_none() && hand_in.doubts.is_empty() {
                 Need::Nothing
             } else {
                 Need::Check
             },
         }
+    }
+
+    /// All remarks as one English text.
+    pub fn remark(&self) -> Option<String> {
+        text_of(&self.remarks)
     }
 
     fn cells(&self) -> [String; HEAD.len()] {
@@ -93,25 +88,17 @@ impl Row {
             self.replaces.map(|points| rounded(points).to_string()).unwrap_or_default(),
             self.status.clone().unwrap_or_default(),
             self.can_be_changed.clone().unwrap_or_default(),
-            self.remark.clone().unwrap_or_default(),
+            self.remark().unwrap_or_default(),
         ]
     }
 }
 
-/// The table can become a file of grades, so it has only the numbers of the cases.
-fn lost_points(hand_in: &HandIn) -> Vec<String> {
-    let Some(best) = hand_in.best.filter(|best| !best.is_perfect()) else { return Vec::new() };
-    if best.is_zero() {
-        return hand_in.causes.clone();
-    }
-    let numbers = list(hand_in.failed_cases.iter().map(ToString::to_string));
-    let cases = match hand_in.failed_cases.len() {
-        0 => "earns a part of the points".to_owned(),
-        1 => format!("fails case {numbers}"),
-        _ => format!("fails cases {numbers}"),
-    };
-    let cause = hand_in.causes.first().filter(|_| !best.is_solved);
-    vec![cause.map(|cause| format!("{cases}: {cause}")).unwrap_or(cases)]
+fn text_of(remarks: &[Remark]) -> Option<String> {
+    (!remarks.is_empty()).then(|| Vec::from_iter(remarks.iter().map(ToString::to_string)).join("; "))
+}
+
+fn serialize_as_text<S: Serializer>(remarks: &[Remark], serializer: S) -> Result<S::Ok, S::Error> {
+    text_of(remarks).serialize(serializer)
 }
 
 /// The rows as texts, without the columns that are empty.

@@ -1,6 +1,5 @@
 //! What the judge's report tells of a failed try. It can quote a secret case, so it is only for the teacher.
 
-use judge_relay_judging::job::notes;
 use judge_relay_judging::job::result::is_error_line;
 use regex::Regex;
 
@@ -19,8 +18,6 @@ const MISSING_FILE: &str = r"(?mx) No\ module\ named\ '([^'.]+)
 const MISSING_PACKAGE: &str = r"package (\w+\.\S+) does not exist|package (\w+) does not exist\s+import\b";
 /// Captures the name whose definition the linker or javac has not found.
 const MISSING_SYMBOL: &str = r"undefined reference to `(?:[^(']*[: ])?(\w+)|symbol:\s+\w+ (\w+)";
-/// A part of the judger's hint on prompts.
-const PROMPT_HINT: &str = "prints a prompt";
 const PROMPT_ENDS: [char; 5] = [':', '?', '>', '：', '？'];
 
 #[derive(Clone, Default)]
@@ -28,46 +25,15 @@ pub struct Failure {
     pub compile_message: String,
     /// Of the first failed case.
     pub error_output: String,
-    /// The judge's message for the first failed case.
-    pub case_message: Option<String>,
-    pub has_crashed_always: bool,
-    /// See [`are_prompts_expected`].
-    pub are_prompts_expected: bool,
 }
 
 impl Failure {
-    /// One line, with the hint and the warning that the student gets.
-    pub(super) fn cause(&self, verdict: &str) -> String {
-        let lines = || self.compile_message.lines();
-        let in_words = verdict.replace('_', " ");
-        let (what, detail) = match verdict {
-            "compile_error" => {
-                ("did not compile", self.compile_error().or(lines().find(|line| !line.trim().is_empty())))
-            }
-            "runtime_error" => {
-                let what = if self.has_crashed_always { "crashed in every case" } else { "crashed" };
-                (what, error_line(&self.error_output).or(self.case_message.as_deref()))
-            }
-            _ => (in_words.as_str(), None),
-        };
-        let cause = detail.map_or_else(|| what.to_owned(), |detail| format!("{what}: {}", shortened(detail)));
-        // The other notes are doubts.
-        let mut hints = lines().take_while(|line| line.starts_with(notes::PREFIX));
-        let is_refuted = |hint: &str| self.are_prompts_expected && hint.contains(PROMPT_HINT);
-        let hint = hints.find(|line| notes::for_teacher(line).is_empty() && !is_refuted(line));
-        let hint = hint.map(|line| format!("hint: {}", first_sentence(&line[notes::PREFIX.len()..])));
-        // A missing `return` makes C++ crash anywhere, so its warning goes before the others.
-        let warnings = lines().filter(|line| line.contains(": warning: ") && !verdict.starts_with("compile_"));
-        let warning = warnings.min_by_key(|line| !line.contains("return-type")).map(shortened);
-        Vec::from_iter([cause].into_iter().chain(hint).chain(warning)).join("; ")
-    }
-
     fn compile_error(&self) -> Option<&str> {
         error_line(&self.compile_message)
     }
 
     pub(super) fn lacks_source(&self) -> bool {
-        MISSING_SOURCE.iter().any(|words| self.compile_message.contains(words))
+        names_missing_source(&self.compile_message)
     }
 
     /// Whether javac misses a package that is not Java's own.
@@ -101,12 +67,16 @@ fn phrases(output: &str) -> impl Iterator<Item = &str> {
     texts.flat_map(|text| text.split_inclusive(PROMPT_ENDS)).map(str::trim).filter(|phrase| !phrase.is_empty())
 }
 
+pub(super) fn names_missing_source(compile_message: &str) -> bool {
+    MISSING_SOURCE.iter().any(|words| compile_message.contains(words))
+}
+
 fn captured<'a>(pattern: &str, text: &'a str) -> Option<&'a str> {
     Some(Regex::new(pattern).ok()?.captures(text)?.iter().skip(1).flatten().next()?.as_str())
 }
 
 /// A compiler's first error, or a runtime's last exception. Both indent most lines that quote the source.
-fn error_line(text: &str) -> Option<&str> {
+pub(super) fn error_line(text: &str) -> Option<&str> {
     let names_exception =
         |line: &&str| !line.starts_with(char::is_whitespace) && (line.contains("Error") || line.contains("Exception"));
     text.lines().find(|line| is_error_line(line)).or_else(|| text.lines().rfind(names_exception))
@@ -126,25 +96,7 @@ mod tests {
     use super::*;
 
     fn failure(compile_message: &str, error_output: &str) -> Failure {
-        let case_message = Some("SIGSEGV".to_owned());
-        let [compile_message, error_output] = [compile_message, error_output].map(str::to_owned);
-        Failure { compile_message, error_output, case_message, ..Failure::default() }
-    }
-
-    #[test]
-    fn the_cause_has_the_error_and_the_hint() {
-        let warnings = "a: warning: b\na: warning: [-Wreturn-type]";
-        let longest = "ä".repeat(CHARACTERS_MAX);
-        for (verdict, message, output, cause) in [
-            ("compile_error", "a: warning: b\na: error: one\na: error: two", "", "did not compile: a: error: one"),
-            ("compile_error", &*format!("\n{longest}\nat all"), "", &*format!("did not compile: {longest}")),
-            ("compile_error", &*format!("{longest}ä"), "", &*format!("did not compile: {longest}...")),
-            ("runtime_error", "", "a.js:1\nError: x\n  at Error.f\nNode.js", "crashed: Error: x"),
-            ("runtime_error", warnings, "", "crashed: SIGSEGV; a: warning: [-Wreturn-type]"),
-            ("wrong_answer", "Note: a prompt. Remove it.", "", "wrong answer; hint: a prompt"),
-        ] {
-            assert_eq!(failure(message, output).cause(verdict), cause);
-        }
+        Failure { compile_message: compile_message.to_owned(), error_output: error_output.to_owned() }
     }
 
     #[test]

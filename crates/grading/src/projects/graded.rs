@@ -6,6 +6,8 @@ use judge_relay_judging::Verdict;
 use judge_relay_judging::problem::scoring::Points;
 use uuid::Uuid;
 
+use super::causes::Diagnosis;
+use super::driver_errors::ErrorSite;
 use super::failure::Failure;
 use crate::hand_ins::files::Program;
 
@@ -41,6 +43,12 @@ pub enum CaseResult {
     NotRun,
 }
 
+impl CaseResult {
+    pub fn has_credit(self) -> bool {
+        matches!(self, CaseResult::Passed | CaseResult::Partial)
+    }
+}
+
 /// A program whose submission is judged, parked or cancelled, or cannot be judged with this version of the problem.
 #[derive(Clone, Default)]
 pub struct Graded {
@@ -71,8 +79,9 @@ pub struct Graded {
     pub other_tries: Vec<Uuid>,
     /// Names the start, if the teacher may expect another one.
     pub choice: Option<String>,
-    /// Why this start has failed, and why the equally likely ones have.
-    pub causes: Vec<String>,
+    pub diagnosis: Diagnosis,
+    /// Known only in a language that has a driver.
+    pub error_site: ErrorSite,
 }
 
 impl Graded {
@@ -81,7 +90,7 @@ impl Graded {
     }
 
     /// A checker may accept a program with fewer points.
-    pub(super) fn is_perfect(&self) -> bool {
+    pub fn is_perfect(&self) -> bool {
         self.is_accepted() && self.score == self.max_score
     }
 
@@ -95,7 +104,7 @@ impl Graded {
     }
 
     /// The numbers of the cases in which it has lost points.
-    pub(crate) fn cases_not_passed(&self) -> impl Iterator<Item = usize> {
+    pub fn cases_not_passed(&self) -> impl Iterator<Item = usize> {
         let is_lost = |result: &CaseResult| matches!(result, CaseResult::Failed | CaseResult::Partial);
         self.cases.iter().zip(1..).filter(move |(result, _)| is_lost(result)).map(|(_, number)| number)
     }
@@ -120,9 +129,5 @@ impl Graded {
 
     pub(super) fn has_verdict(&self, verdict: Verdict) -> bool {
         self.verdict.as_ref().is_some_and(|own| own.parse().ok() == Some(verdict))
-    }
-
-    pub(super) fn cause(&self) -> String {
-        self.failure.cause(self.verdict.as_ref().unwrap_or(&self.state))
     }
 }

@@ -1,7 +1,9 @@
 //! Finds the program of a hand-in: where it starts, and which files it uses.
 
 pub mod budget;
+pub mod causes;
 pub mod doubts;
+pub mod driver_errors;
 pub mod failure;
 pub mod graded;
 pub mod inventory;

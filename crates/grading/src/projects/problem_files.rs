@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use judge_relay_judging::problem::further_files::is_source;
 use judge_relay_judging::problem::{FileHash, Included};
 use judge_relay_package::decode_source;
 
+use super::driver_errors::DriverFiles;
 use super::references::References;
 
 /// By language, for those in which a submission may have several files.
@@ -15,6 +17,14 @@ pub struct Given {
     pub included: Included<FileHash>,
     /// Of all included sources together, if one of them is a driver.
     pub(super) driver: Option<References>,
+}
+
+impl ProblemFiles {
+    /// `None` unless the problem includes sources in this language.
+    pub fn driver_files(&self, language: &str) -> Option<DriverFiles<'_>> {
+        let included = &self.0.get(language)?.included;
+        included.files.keys().any(|path| is_source(language, path)).then_some(DriverFiles(included))
+    }
 }
 
 impl Given {

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use judge_relay_judging::Verdict;
 use judge_relay_judging::problem::FurtherFiles;
 
+use super::causes::Diagnosis;
 use super::doubts::{self, Clues};
 use super::failure::shortened;
 use super::graded::Graded;
@@ -14,8 +15,8 @@ use super::starts::Rank;
 use crate::download::file_types;
 use crate::download::zips::{ReadError, Reader};
 
-/// The most starts whose failure a remark explains.
-const CAUSES_MAX: usize = 3;
+/// A remark explains the failure of up to this many other main files.
+const OTHER_STARTS_MAX: usize = 2;
 
 /// What a try adds to the files that the search has found.
 #[derive(Clone, Copy, Default, PartialEq)]
@@ -164,14 +165,16 @@ impl Project {
         let others = self.starts.iter().filter(|other| other.file != start.file).map(|other| other.name.clone());
         let others = Some(doubts::list(others)).filter(|names| !names.is_empty());
         let others = others.map(|names| format!(", not {names}")).unwrap_or_default();
-        let causes = by_start.iter().rev().map(|(other, result)| format!("{}: {}", other.name, result.cause()));
+        let failure_of =
+            |(other, result): &(&Start, &Graded)| Some((other.name.clone(), result.diagnosis.first_cause()?.clone()));
+        let other_starts = by_start.iter().rev().filter_map(failure_of).take(OTHER_STARTS_MAX).collect();
         Some(Graded {
             other_tries: self.results().map(|result| result.id).filter(|id| *id != best.id).collect(),
             is_unchanged: self.results().all(|result| result.is_unchanged),
             // Any try may be the best once it is judged with the current version.
             withheld: self.results().filter(|result| !result.is_excluded).filter_map(|result| result.withheld).min(),
             choice: self.is_choice_unclear.then(|| shortened(&format!("graded {}{others}", start.name))),
-            causes: [best.cause()].into_iter().chain(causes).take(CAUSES_MAX).collect(),
+            diagnosis: Diagnosis { other_starts, ..best.diagnosis.clone() },
             ..best.clone()
         })
     }

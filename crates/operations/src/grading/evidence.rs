@@ -1,78 +1,117 @@
-//! Reads what verifications and other submissions have shown of the problem's current version.
+//! Reads what verifications and other submissions have shown about the problem's current version.
 
-use std::collections::BTreeSet;
-
-use judge_relay_grading::grades::class::{Evidence, FailedSolution};
-use judge_relay_grading::projects::graded::{CaseResult, Graded};
+use judge_relay_grading::grades::evidence::{Evidence, Solution};
+use judge_relay_grading::projects::graded::CaseResult;
 use judge_relay_judging::languages::canonical_language;
-use judge_relay_judging::problem::Label;
-use judge_relay_judging::problem::further_files::is_source;
+use judge_relay_judging::problem::further_files::{is_source, languages};
+use judge_relay_judging::problem::{Definition, Label};
 use judge_relay_protocol::Verdict;
-use judge_relay_store::problems::{Version, verifications};
+use judge_relay_store::problems::Version;
 use judge_relay_store::reports::result_table::standings;
 
 use super::verdicts;
-use crate::common::retry::{again, operate_again};
-use crate::problems::verify::{self, Trial};
+use super::verification::Verified;
+use crate::common::retry::again;
+use crate::problems::verify::{Trial, WaitingSolution};
+use crate::reports::submissions::details::Details;
 use crate::{Outcome, Session};
 
-pub(super) async fn read(session: Session<'_>, version: &Version, graded: &[&Graded]) -> Outcome<Evidence> {
+pub(super) async fn read(session: Session<'_>, version: &Version, verified: Verified) -> Outcome<Evidence> {
     let Session { pool, tenant, .. } = session;
-    let has_driver = |language: &&String| {
-        let included = version.definition.included_for(language);
-        included.is_some_and(|included| included.files.keys().any(|path| is_source(language, path)))
-    };
-    let languages = BTreeSet::from_iter(graded.iter().map(|one| &one.language));
-    let mut evidence = Evidence {
-        case_names: version.definition.cases.clone(),
-        driver_languages: languages.into_iter().filter(has_driver).cloned().collect(),
-        ..Evidence::default()
-    };
-    let passed =
-        again(async || standings::passed_languages(pool, tenant, &version.problem_id, version.id).await).await?;
-    evidence.passed_languages.extend(passed.iter().map(|language| canonical_language(language)));
-    // A solution's newest verdict counts. A verification may have ended before it has judged all.
-    let mut seen = BTreeSet::new();
-    for id in again(async || verifications::recent(pool, version.id).await).await? {
-        let verification = operate_again(async || verify::read(session, id).await).await?;
-        for trial in &verification.solutions {
-            if let Some(verdict) = trial.verdict.filter(|_| seen.insert(trial.path.clone())) {
-                add_trial(session, &mut evidence, trial, verdict).await?;
-            }
-        }
+    let definition = &version.definition;
+    let mut solutions = Vec::new();
+    for trial in &verified.trials {
+        let real_limit_ms = definition.time_ms(&trial.language);
+        let is_too_slow =
+            verified.with_derived_limit.contains(&trial.path) && trial.time_ms > Some(real_limit_ms.into());
+        solutions.push(judged(session, definition, trial, is_too_slow.then_some(real_limit_ms)).await?);
     }
-    evidence.failed_solutions.sort_by_key(|solution| solution.cases.is_empty());
-    Ok(evidence)
+    solutions.extend(verified.missing.into_iter().map(unjudged));
+    let accepted =
+        again(async || standings::passed_languages(pool, tenant, &version.problem_id, version.id).await).await?;
+    let with_driver = |language: &str| Some((language.to_owned(), driver_of(definition, language)?.to_owned()));
+    Ok(Evidence {
+        case_names: definition.cases.clone(),
+        drivers: languages().into_iter().filter_map(with_driver).collect(),
+        accepted_languages: accepted.iter().map(|language| canonical_language(language)).collect(),
+        solutions,
+        obstacles: verified.obstacles,
+    })
 }
 
-async fn add_trial(session: Session<'_>, evidence: &mut Evidence, trial: &Trial, verdict: Verdict) -> Outcome<()> {
+/// The language of the sources that the problem includes with a program in this language.
+fn driver_of<'a>(definition: &Definition, language: &'a str) -> Option<&'a str> {
+    let included = definition.included_for(language)?;
+    let uses_pythons = language == "pypy" && definition.included_for("python") == Some(included);
+    included.files.keys().any(|path| is_source(language, path)).then_some(if uses_pythons {
+        "python"
+    } else {
+        language
+    })
+}
+
+fn unjudged(WaitingSolution { path, language, expected }: WaitingSolution) -> Solution {
+    Solution {
+        path,
+        language: canonical_language(&language),
+        label: expected,
+        verdict: None,
+        submission_id: None,
+        cases: Vec::new(),
+        message: String::new(),
+    }
+}
+
+/// `exceeded_ms` is the students' time limit, if the trial only finished because it had a longer one.
+async fn judged(
+    session: Session<'_>,
+    definition: &Definition,
+    trial: &Trial,
+    exceeded_ms: Option<u32>,
+) -> Outcome<Solution> {
     let is_model = trial.expected == Label::Accepted;
-    let mut failed_cases = Vec::new();
-    if verdict == Verdict::Accepted || (is_model && trial.agrees) {
-        evidence.passed_languages.insert(canonical_language(&trial.language));
-        evidence.passed_cases.extend(1..=evidence.case_names.len());
-    } else if is_model || evidence.passed_cases.len() < evidence.case_names.len() {
-        let report = verdicts::read_report(session, trial.submission_id.0).await?;
-        for (result, number) in verdicts::cases_of(&report).into_iter().zip(1..) {
-            match result {
-                CaseResult::Passed | CaseResult::Partial => _ = evidence.passed_cases.insert(number),
-                CaseResult::Failed if is_model => failed_cases.push(number),
-                CaseResult::Failed | CaseResult::NotRun => {}
-            }
+    let has_passed = trial.verdict == Some(Verdict::Accepted) || (is_model && trial.agrees);
+    let verdict = match exceeded_ms {
+        Some(_) if has_passed => Some(Verdict::TimeLimitExceeded),
+        None if has_passed => Some(Verdict::Accepted),
+        _ => trial.verdict,
+    };
+    let cases = match verdict {
+        _ if !is_model => Vec::new(),
+        Some(Verdict::Accepted) => vec![CaseResult::Passed; definition.cases.len()],
+        _ => cases_of_failed_model(session, definition, trial, exceeded_ms).await?,
+    };
+    let messages = Vec::from_iter(trial.message.iter().chain(&trial.error_output).map(|text| text.trim_end()));
+    Ok(Solution {
+        path: trial.path.clone(),
+        language: canonical_language(&trial.language),
+        label: trial.expected,
+        verdict,
+        submission_id: Some(trial.submission_id.0),
+        cases,
+        message: messages.join("\n"),
+    })
+}
+
+async fn cases_of_failed_model(
+    session: Session<'_>,
+    definition: &Definition,
+    trial: &Trial,
+    exceeded_ms: Option<u32>,
+) -> Outcome<Vec<CaseResult>> {
+    let report = verdicts::read_report(session, trial.submission_id.0).await?;
+    let mut cases = verdicts::cases_of(&report);
+    for (result, case) in cases.iter_mut().zip(Details::for_operators(&report).cases) {
+        let time_ms = case.time.and_then(|time| time.as_f64());
+        if exceeded_ms.is_some_and(|limit| time_ms > Some(limit.into())) {
+            *result = CaseResult::Failed;
         }
     }
-    if is_model && failed_cases.is_empty() {
-        // Retention may have deleted the report.
-        let index = evidence.case_names.iter().position(|name| Some(name) == trial.failing_case.as_ref());
-        failed_cases.extend(index.map(|index| index + 1));
+    // Retention may have deleted the report.
+    let failing_index = definition.cases.iter().position(|name| Some(name) == trial.failing_case.as_ref());
+    if let Some(index) = failing_index.filter(|_| !cases.contains(&CaseResult::Failed)) {
+        cases.resize(definition.cases.len(), CaseResult::NotRun);
+        cases[index] = CaseResult::Failed;
     }
-    if !trial.agrees {
-        evidence.failed_solutions.push(FailedSolution {
-            path: trial.path.clone(),
-            label: trial.expected.as_str().replace('_', " "),
-            verdict: verdict.as_str().replace('_', " "),
-            cases: failed_cases,
-        });
-    }
-    Ok(())
+    Ok(cases)
 }

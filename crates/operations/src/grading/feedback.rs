@@ -6,11 +6,13 @@ use std::path::PathBuf;
 use judge_relay_base::visible;
 use judge_relay_grading::download::Download;
 use judge_relay_grading::feedback::{FeedbackFile, NO_GRADE, name_of, path_of_feedback, text_of_grade};
-use judge_relay_grading::grades::class::Evidence;
+use judge_relay_grading::grades::evidence::Evidence;
 use judge_relay_grading::grades::outcome::Outcome as HandInOutcome;
 use judge_relay_grading::grades::rounded;
 use judge_relay_grading::projects::doubts::Doubt;
+use judge_relay_grading::projects::driver_errors::ErrorSite;
 use judge_relay_grading::projects::graded::{Caveat, Graded, Withheld};
+use judge_relay_grading::projects::problem_files::ProblemFiles;
 
 use super::run::Run;
 use crate::Outcome;
@@ -27,11 +29,16 @@ pub struct Feedback {
 }
 
 /// What the student may read of the verdict. `total` is the number of all hand-ins.
-pub(super) async fn read(run: &Run<'_>, one: &Graded, total: usize) -> Outcome<String> {
+pub(super) async fn read(run: &Run<'_>, one: &Graded, problem: &ProblemFiles, total: usize) -> Outcome<String> {
     if !run.options.with_feedback || one.is_excluded || one.verdict.is_none() {
         return Ok(String::new());
     }
-    let feedback = operate_again(async || feedback::read(run.session, one.id).await).await?;
+    let mut feedback = operate_again(async || feedback::read(run.session, one.id).await).await?;
+    if let Some(driver) = problem.driver_files(&one.language)
+        && let Some(message) = feedback.as_mut().and_then(|feedback| feedback.details.compile_message.as_mut())
+    {
+        *message = driver.without_drivers_faults(message, one.error_site);
+    }
     let text = text_of_submission(feedback.as_ref());
     Ok(text[..text.ceil_char_boundary(run.options.limits.feedback_bytes / total)].to_owned())
 }
@@ -123,10 +130,10 @@ impl Writer<'_> {
 }
 
 fn may_quote_faulty_driver(one: &Graded, evidence: &Evidence) -> bool {
-    let is_unproven = one.caveat == Some(Caveat::Problem) && !evidence.passed_languages.contains(&one.language);
-    let is_from_older_driver =
-        one.withheld == Some(Withheld::Outdated) && one.verdict.as_deref() == Some("compile_error");
-    evidence.driver_languages.contains(&one.language) && (is_unproven || is_from_older_driver)
+    let is_from_older_version = one.is_verdict_kept || one.withheld == Some(Withheld::Outdated);
+    let may_be_older_drivers = one.error_site == ErrorSite::Driver || one.verdict.as_deref() == Some("compile_error");
+    evidence.drivers.contains_key(&one.language)
+        && (one.caveat == Some(Caveat::Problem) || (is_from_older_version && may_be_older_drivers))
 }
 
 /// Whether the verdict's details would mislead the student, or may quote a faulty driver. The results, which a folder's
@@ -141,17 +148,13 @@ mod tests {
 
     #[test]
     fn only_a_proven_current_driver_is_quoted() {
-        let evidence = Evidence {
-            driver_languages: ["c", "java"].map(str::to_owned).into(),
-            passed_languages: ["java".to_owned()].into(),
-            ..Evidence::default()
-        };
+        let drivers = ["c", "java"].map(|language| (language.to_owned(), language.to_owned())).into();
+        let evidence = Evidence { drivers, ..Evidence::default() };
         let outdated = Some(Withheld::Outdated);
         let doubted = Some(Caveat::Problem);
         for (language, verdict, withheld, caveat, is_hidden) in [
             ("c", "compile_error", None, None, false),
             ("c", "runtime_error", None, doubted, true),
-            ("java", "runtime_error", None, doubted, false),
             ("java", "compile_error", outdated, None, true),
             ("java", "wrong_answer", outdated, None, false),
             ("cpp", "compile_error", outdated, doubted, false),

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use judge_relay_grading::download::Download;
 use judge_relay_grading::download::zips::Reader;
-use judge_relay_grading::grades::class::Warning;
+use judge_relay_grading::grades::warning::Warning;
 use judge_relay_grading::hand_ins::files::Program;
 use judge_relay_grading::hand_ins::skip::Skip;
 use judge_relay_grading::projects::budget::Budget;
@@ -108,7 +108,7 @@ impl<'a> Judging<'a> {
                 open.push_back(hand_in);
             }
             let Some(mut hand_in) = open.pop_front() else { return Ok(()) };
-            match hand_in.await_result(run, &mut driver_faults).await {
+            match hand_in.await_result(run, problem, &mut driver_faults).await {
                 Ok(Some(fault)) => add_fault(&mut self.problem_faults, fault),
                 Ok(None) => {}
                 Err(OperationError::NotFound(_)) if run.is_erased(hand_in.user).await? => continue,
@@ -120,7 +120,7 @@ impl<'a> Judging<'a> {
                 continue;
             }
             let user = hand_in.user.to_owned();
-            let mut result = hand_in.finish(submitter, total).await?;
+            let mut result = hand_in.finish(submitter, problem, total).await?;
             if let Some(best) = &mut result.best {
                 let earlier = self.results.get(&user).and_then(|earlier| earlier.best.as_ref());
                 best.is_unchanged &= earlier.is_none_or(|earlier| earlier.is_unchanged);
@@ -183,13 +183,13 @@ struct Pending {
 
 impl HandIn<'_> {
     /// `total` is the number of all hand-ins.
-    async fn finish(self, submitter: &Submitter<'_>, total: usize) -> Outcome<HandInResult> {
+    async fn finish(self, submitter: &Submitter<'_>, problem: &ProblemFiles, total: usize) -> Outcome<HandInResult> {
         let Submitter { run, download, .. } = submitter;
         let mut result = HandInResult::default();
         if let Some(best) = self.plan.project.best() {
             result.doubts = run.time.spend(|| self.doubts(&best, download)).await?;
-            result.feedback = feedback::read(run, &best, total).await?;
-            // The judge's messages can be long, and the causes have what the report needs of them.
+            result.feedback = feedback::read(run, &best, problem, total).await?;
+            // The judge's messages can be long, and the diagnosis has what the report needs of them.
             result.best = Some(Graded { failure: Failure::default(), ..best });
         }
         Ok(HandInResult { skipped: self.plan.skipped, standings: self.standings, ..result })
@@ -236,6 +236,7 @@ impl HandIn<'_> {
     async fn await_result(
         &mut self,
         run: &Run<'_>,
+        problem: &ProblemFiles,
         driver_faults: &mut BTreeMap<String, CheckerFailure>,
     ) -> Outcome<Option<CheckerFailure>> {
         let session = run.session;
@@ -270,10 +271,8 @@ impl HandIn<'_> {
         };
         if result.verdict.is_some() {
             let report = verdicts::read_report(session, result.id).await?;
-            result.cases = verdicts::cases_of(&report);
-            if !result.is_accepted() {
-                result.failure = verdicts::failure_of(&report);
-            }
+            let driver = problem.driver_files(&result.language);
+            verdicts::explain(&mut result, &report, driver);
         }
         if result.verdict.is_some() && !result.is_excluded {
             if start.is_rival {

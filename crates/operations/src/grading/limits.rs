@@ -5,6 +5,8 @@ use std::time::{Duration, Instant};
 
 use crate::OperationError;
 
+const VERIFICATION_WAIT: Duration = Duration::from_secs(60);
+
 #[derive(Clone, Copy)]
 pub struct Limits {
     pub unpacked_bytes: u64,
@@ -27,6 +29,8 @@ pub struct Limits {
     pub earlier_submissions: usize,
     /// The users of those submissions.
     pub earlier_users: usize,
+    /// How long the report waits for the problem's verification once the class has been judged.
+    pub verification_wait: Duration,
 }
 
 impl Limits {
@@ -43,6 +47,7 @@ impl Limits {
         feedback_bytes: usize::MAX,
         earlier_submissions: usize::MAX,
         earlier_users: usize::MAX,
+        verification_wait: VERIFICATION_WAIT,
     };
 
     /// `upload_bytes` is the size of the largest upload.
@@ -60,6 +65,7 @@ impl Limits {
             feedback_bytes: 16 << 20,
             earlier_submissions: 50_000,
             earlier_users: 5_000,
+            verification_wait: VERIFICATION_WAIT,
         }
     }
 }

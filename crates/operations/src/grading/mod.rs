@@ -1,4 +1,5 @@
-//! Grades the hand-ins of a course: submits each student's program, waits for the verdicts, and decides the grades.
+//! Grades the hand-ins of a course: submits each student's program, verifies the problem meanwhile, and decides the
+//! grades from the verdicts.
 //!
 //! A grading doesn't store its progress. Its idempotency keys follow from the files, so the same files continue it,
 //! whichever front end began it.
@@ -22,9 +23,11 @@ mod run;
 mod snapshot;
 mod submitter;
 mod verdicts;
+mod verification;
 
 use judge_relay_grading::download::platforms::Platform;
 pub use judge_relay_grading::download::temporary_folder::remove_abandoned;
+pub use judge_relay_grading::grades::warning::Warning;
 use judge_relay_grading::hand_ins::skip;
 pub use judge_relay_package::Input;
 use judge_relay_store::StoreResult;
@@ -40,6 +43,7 @@ pub use self::options::{GradebookFile, Observer, Options, Origin, Progress};
 pub use self::report::{Fault, FilledGradebook, GradedProblem, Report};
 use self::run::Run;
 use self::snapshot::Snapshot;
+use self::verification::Verifier;
 use crate::common::retry::again;
 use crate::{Outcome, Session};
 
@@ -60,10 +64,14 @@ pub async fn grade(
     if layout.is_some_and(|layout| layout.platform == Platform::Canvas) {
         display_names::use_gradebook(run, &mut found.programs, gradebook.as_ref()).await?;
     }
+    let mut verifier = Verifier::new(run);
+    if !found.programs.is_empty() {
+        verifier.begin().await?;
+    }
     if options.rejudges {
         rejudging::start(run).await?;
     }
-    let snapshot = Snapshot::take(run, &download, found).await?;
+    let snapshot = Snapshot::take(run, &download, found, verifier).await?;
     let judged = &snapshot.judged;
     for line in skip::lines(&judged.skipped) {
         run.report(Progress::Note(download.shown(&line)));

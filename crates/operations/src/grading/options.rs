@@ -57,6 +57,8 @@ pub enum Progress<'a> {
     Waiting(Uuid),
     /// A hand-in has its result.
     Judged { done: usize, total: usize, result: &'a Graded },
+    /// The class has been judged, but the problem's solutions haven't.
+    Verifying,
     /// Advice on the options. It may have several lines.
     Hint(String),
     /// A line about skipped files, or about a doubt. The remarks of the hand-ins sum these up.

@@ -7,11 +7,13 @@ use std::path::{Path, PathBuf};
 use judge_relay_grading::download::Download;
 use judge_relay_grading::download::platforms::Layout;
 use judge_relay_grading::gradebook::{Gradebook, Summary};
-use judge_relay_grading::grades::class::{self, Warning};
+use judge_relay_grading::grades::class;
+use judge_relay_grading::grades::evidence::Unchecked;
 use judge_relay_grading::grades::hand_in::{self, Score};
 use judge_relay_grading::grades::outcome::{Grade, Outcome as HandInOutcome};
 use judge_relay_grading::grades::statistics::Statistics;
 use judge_relay_grading::grades::table::{Need, Row};
+use judge_relay_grading::grades::warning::Warning;
 use judge_relay_grading::hand_ins::skip::Skip;
 use judge_relay_grading::projects::doubts::Doubt;
 use judge_relay_grading::projects::graded::{Graded, Withheld};
@@ -32,6 +34,7 @@ pub struct Report {
     pub problem: GradedProblem,
     /// The signs that the problem is at fault.
     pub warnings: Vec<Warning>,
+    pub unchecked: Unchecked,
     pub statistics: Statistics,
     pub download: Download,
     /// Only for a platform's download.
@@ -120,6 +123,7 @@ impl Report {
                 version_id: version.map(|version| version.id),
             },
             warnings,
+            unchecked: evidence.unchecked(graded),
             statistics: Statistics::of(&grades, problem_points, graded, &evidence.case_names),
             hand_ins: outcomes.iter().map(Row::of).collect(),
             faults: faults(&download, layout, &judged, outcomes),

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use judge_relay_grading::download::Download;
-use judge_relay_grading::grades::class::{Evidence, Warning};
+use judge_relay_grading::grades::evidence::Evidence;
+use judge_relay_grading::grades::warning::Warning;
 use judge_relay_grading::hand_ins::files::Found;
 use judge_relay_grading::hand_ins::skip::Skip;
 use judge_relay_grading::projects::doubts::Doubt;
@@ -16,6 +17,7 @@ use judge_relay_store::reports::result_table::standings;
 use super::judging::{HandInResult, Judging};
 use super::mismatches::Mismatches;
 use super::run::Run;
+use super::verification::Verifier;
 use super::{evidence, namesakes};
 use crate::common::retry::again;
 use crate::reports::results::{self, ResultTable};
@@ -54,7 +56,12 @@ pub(super) struct Context {
 
 impl Snapshot {
     /// Fails with invalid fields only if an option is at fault.
-    pub async fn take(run: &Run<'_>, download: &Download, found: Found) -> Outcome<Snapshot> {
+    pub async fn take(
+        run: &Run<'_>,
+        download: &Download,
+        found: Found,
+        mut verifier: Verifier<'_>,
+    ) -> Outcome<Snapshot> {
         let mut judging = Judging::new(run, download, found.programs, found.hand_ins).await?;
         let mut unread = judging.users();
         let mut reads = 0;
@@ -63,7 +70,7 @@ impl Snapshot {
             judging.skip_erased().await?;
             reads += 1;
             let graded = Vec::from_iter(judging.results.values().filter_map(|result| result.best.as_ref()));
-            let context = Context::read(run, download, &graded).await?;
+            let context = Context::read(run, download, &graded, &mut verifier).await?;
             unread = changed_users(run.session, &judging.results).await?;
             if unread.is_empty() || reads == READS_MAX {
                 let mut judged = Judged::of(judging.results, found.skipped, &unread);
@@ -78,12 +85,19 @@ impl Snapshot {
 }
 
 impl Context {
-    async fn read(run: &Run<'_>, download: &Download, graded: &[&Graded]) -> Outcome<Context> {
+    async fn read(
+        run: &Run<'_>,
+        download: &Download,
+        graded: &[&Graded],
+        verifier: &mut Verifier<'_>,
+    ) -> Outcome<Context> {
         let version = run.current_version().await?;
         Ok(Context {
             evidence: match &version {
-                Some(version) => evidence::read(run.session, version, graded).await?,
-                None => Evidence::default(),
+                Some(version) if !graded.is_empty() => {
+                    evidence::read(run.session, version, verifier.finish(version).await?).await?
+                }
+                _ => Evidence::default(),
             },
             version,
             results: results::whole(run.session, &run.filter).await?,

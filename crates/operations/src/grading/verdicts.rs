@@ -1,8 +1,11 @@
 //! Waits for the verdict of a submission, and reads what the judge has reported.
 
+use judge_relay_grading::projects::causes::{Diagnosis, FailedCase, Symptoms};
+use judge_relay_grading::projects::driver_errors::{DriverFiles, ErrorSite};
 use judge_relay_grading::projects::failure::{Failure, are_prompts_expected};
-use judge_relay_grading::projects::graded::CaseResult;
+use judge_relay_grading::projects::graded::{CaseResult, Graded};
 use judge_relay_judging::job::result::CheckerFailure;
+use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::reports::journey;
 use judge_relay_store::reports::result_table::standings::{self, Age, Standing};
@@ -62,14 +65,38 @@ pub(super) fn cases_of(report: &Value) -> Vec<CaseResult> {
     report["result"]["cases"].as_array().into_iter().flatten().map(result).collect()
 }
 
-pub(super) fn failure_of(report: &Value) -> Failure {
+/// Adds to a judged try what the judge's report says about it.
+pub(super) fn explain(result: &mut Graded, report: &Value, driver: Option<DriverFiles<'_>>) {
+    result.cases = cases_of(report);
+    if result.is_perfect() {
+        return;
+    }
     let Details { cases, compile_message, explanations, .. } = Details::for_operators(report);
+    let compile_message = compile_message.unwrap_or_default();
+    let error_output = explanations.first().map(|first| first.error_output.text.clone()).unwrap_or_default();
+    let verdict = result.verdict.as_deref().unwrap_or_default();
+    result.error_site = match (driver, verdict.parse()) {
+        (Some(driver), Ok(Verdict::CompileError)) => driver.site_of_compile_error(&compile_message),
+        (Some(driver), Ok(Verdict::RuntimeError)) => driver.site_of_crash(&error_output),
+        _ => ErrorSite::Unknown,
+    };
+    let failed_case = |number: usize| FailedCase {
+        number,
+        verdict: cases[number - 1].verdict,
+        is_partial: result.cases[number - 1] == CaseResult::Partial,
+        error_output: explanations.iter().find(|one| one.case == number).map(|one| one.error_output.text.as_str()),
+        message: cases[number - 1].extra_message.as_deref(),
+    };
+    let own_message = driver.map(|driver| driver.without_drivers_faults(&compile_message, result.error_site));
     let mut outputs = explanations.iter().filter_map(|one| one.output.as_ref().zip(one.expected.as_ref()));
-    Failure {
+    result.diagnosis = Diagnosis::of(&Symptoms {
+        verdict,
+        compile_message: own_message.as_ref().unwrap_or(&compile_message),
+        failed_cases: result.cases_not_passed().map(failed_case).collect(),
+        case_count: cases.len(),
         are_prompts_expected: outputs.any(|(output, expected)| are_prompts_expected(&output.text, &expected.text)),
-        compile_message: compile_message.unwrap_or_default(),
-        error_output: explanations.into_iter().next().map(|first| first.error_output.text).unwrap_or_default(),
-        has_crashed_always: !cases.is_empty() && cases.iter().all(|case| case.verdict == "runtime_error"),
-        case_message: cases.into_iter().find(|case| case.verdict != "accepted").and_then(|case| case.extra_message),
+    });
+    if !result.is_accepted() {
+        result.failure = Failure { compile_message, error_output };
     }
 }

@@ -8,7 +8,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use judge_relay_operations::Session;
 use judge_relay_operations::delivery::submissions::from_file::Template;
-use judge_relay_operations::grading::{Input, Limits, Options, Origin, Progress, Report, grade};
+use judge_relay_operations::grading::{Input, Limits, Observer, Options, Origin, Progress, Report, grade};
 use judge_relay_package::Archive;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -20,37 +20,33 @@ use crate::harness::course::course_site;
 use crate::harness::database::until;
 use crate::harness::problems::{upload_zip, zip_of};
 
-const TWICE: &str = "print(2 * int(input()))";
+pub(super) const TWICE: &str = "print(2 * int(input()))";
 const PLUS_TWO: &str = "print(2 + int(input()))";
 const FIRST_CASE: [(&str, &str); 2] = [("easy.in", "2"), ("easy.out", "4")];
-const RIGHT_CASE: [(&str, &str); 2] = [("hidden.in", "3"), ("hidden.out", "6")];
-const WRONG_CASE: [(&str, &str); 2] = [("hidden.in", "3"), ("hidden.out", "7")];
-const MODEL: [(&str, &str); 1] = [("submissions/accepted/model.py", TWICE)];
+pub(super) const RIGHT_CASE: [(&str, &str); 2] = [("hidden.in", "3"), ("hidden.out", "6")];
+pub(super) const WRONG_CASE: [(&str, &str); 2] = [("hidden.in", "3"), ("hidden.out", "7")];
+pub(super) const MODEL: [(&str, &str); 1] = [("submissions/accepted/model.py", TWICE)];
 
 /// A course with one problem of 10 points. Both have the same id.
-struct Class<'a> {
+pub(super) struct Class<'a> {
     site: &'a TestApp<Processes>,
-    id: String,
+    pub id: String,
 }
 
 impl Class<'_> {
-    async fn new<'a>(site: &'a TestApp<Processes>, files: &[(&str, &str)]) -> Class<'a> {
+    pub async fn new<'a>(site: &'a TestApp<Processes>, files: &[(&str, &str)]) -> Class<'a> {
         let class = Class { site, id: Uuid::now_v7().to_string() };
         class.upload(files).await;
         class
     }
 
-    async fn upload(&self, files: &[(&str, &str)]) {
+    pub async fn upload(&self, files: &[(&str, &str)]) {
         let zip = zip_of(&[&FIRST_CASE, files].concat());
         let options = serde_json::from_value(json!({"points": "10"})).unwrap();
         upload_zip(&self.site.database.pool, "default", &self.id, &zip, options).await.unwrap();
     }
 
-    fn verify(&self) {
-        self.site.command(&["problems", "verify", &self.id]).output().unwrap();
-    }
-
-    async fn grade(&self, download: &[u8], query: &str) -> Value {
+    pub async fn grade(&self, download: &[u8], query: &str) -> Value {
         let address = format!("{0}/gradings?course_id={0}&{query}", self.id);
         let event = last_event(self.site, &address, &[("hand_ins", download)]).await;
         assert!(event["report"].is_object(), "{event}");
@@ -65,6 +61,15 @@ impl Class<'_> {
 
     /// Calls `meanwhile` whenever a hand-in has been read.
     async fn grade_while(&self, download: &[u8], meanwhile: impl Fn()) -> Report {
+        let observer = |progress: Progress<'_>| {
+            if matches!(progress, Progress::Judged { .. }) {
+                meanwhile();
+            }
+        };
+        self.grade_within(download, Limits::COMMAND, &observer).await
+    }
+
+    pub async fn grade_within(&self, download: &[u8], limits: Limits, observer: Observer<'_>) -> Report {
         let mut file = tempfile::tempfile().unwrap();
         file.write_all(download).unwrap();
         let options = Options {
@@ -77,33 +82,28 @@ impl Class<'_> {
             writes_zeros: false,
             rejudges: false,
             with_feedback: true,
-            limits: Limits::COMMAND,
+            limits,
         };
         let pool = &self.site.database.pool;
         let session = Session { pool, tenant: "default", by: "test", store_limit: Duration::MAX };
-        let observer = |progress: Progress<'_>| {
-            if matches!(progress, Progress::Judged { .. }) {
-                meanwhile();
-            }
-        };
-        grade(session, Input::Uploaded(file), &options, &observer).await.unwrap().unwrap()
+        grade(session, Input::Uploaded(file), &options, observer).await.unwrap().unwrap()
     }
 }
 
-fn download(file: &str, programs: &[&str]) -> Vec<u8> {
+pub(super) fn download(file: &str, programs: &[&str]) -> Vec<u8> {
     let path = |number: usize| format!("Student {number}_{number}_assignsubmission_file/{file}");
     zip_of(&Vec::from_iter(programs.iter().zip(10..).map(|(program, number)| (path(number), *program))))
 }
 
 /// In the order of the students.
-fn column(report: &Value, field: &str) -> Value {
+pub(super) fn column(report: &Value, field: &str) -> Value {
     let mut rows = Vec::from_iter(report["hand_ins"].as_array().unwrap());
     rows.sort_by_key(|row| row["student"].as_str());
     rows.iter().map(|row| row[field].clone()).collect()
 }
 
 /// All that goes to the platform.
-fn files_of(report: &Value) -> String {
+pub(super) fn files_of(report: &Value) -> String {
     let mut file = tempfile::NamedTempFile::new().unwrap();
     file.write_all(&STANDARD.decode(report["feedback_zip"].as_str().unwrap()).unwrap()).unwrap();
     let mut zip = Archive::open(file.path()).unwrap();
@@ -121,8 +121,7 @@ async fn the_whole_class_is_judged() {
             &a_changing_verdict_gives_no_grade,
             &a_wrong_case_is_named,
             &a_hard_case_is_not_blamed,
-            &a_driver_that_does_not_compile_gives_no_zeros,
-            &a_drivers_syntax_error_ends_the_wait,
+            &each_case_gets_its_own_cause,
             &an_unticked_verdict_counts_until_the_next_version,
             &an_unfinished_item_is_not_kept,
             &the_longest_id_can_be_rejudged,
@@ -143,7 +142,7 @@ async fn a_replaced_verdict_is_read_again(site: &TestApp<Processes>) {
     let report = class.grade_while(&download, apply_once).await;
     assert!(report.is_complete());
     for (row, feedback) in report.hand_ins.iter().zip(&report.feedback.files) {
-        assert_eq!((row.grade.map(f64::from), &row.remark), (Some(10.0), &None));
+        assert_eq!((row.grade.map(f64::from), row.remark()), (Some(10.0), None));
         assert!(feedback.text.contains("points: 10 of 10") && !feedback.text.contains("wrong"), "{}", feedback.text);
     }
 }
@@ -157,70 +156,31 @@ async fn a_changing_verdict_gives_no_grade(site: &TestApp<Processes>) {
 }
 
 async fn a_wrong_case_is_named(site: &TestApp<Processes>) {
-    let class = Class::new(site, &[&WRONG_CASE[..], &MODEL].concat()).await;
-    assert_eq!(class.grade(&download("a.py", &[TWICE; 9]), "").await["warnings"], json!([]));
+    let class = Class::new(site, &WRONG_CASE).await;
+    let report = class.grade(&download("a.py", &[TWICE; 9]), "").await;
+    assert_eq!(json!([report["warnings"], report["unchecked"]["expected_outputs"]]), json!([[], true]));
     let report = class.grade(&download("a.py", &[TWICE; 10]), "").await;
     assert!(report["warnings"][0].as_str().unwrap().ends_with("no verified solution passes: 2 (hidden)"), "{report}");
     assert_eq!(column(&report, "grade"), json!(vec![5.0; 10]));
     assert_eq!(report["hand_ins"][0]["remark"], "fails case 2: wrong answer; case 2 may be wrong");
     assert_eq!(report["statistics"]["failed_cases"], json!([{"number": 2, "name": "hidden", "failed": 10, "ran": 10}]));
     assert!(!files_of(&report).contains("hidden"));
-
-    class.verify();
-    let warning = class.grade(&download("a.py", &[TWICE]), "").await["warnings"][0].to_string();
-    assert!(warning.contains("verification") && warning.contains("model.py fails: 2 (hidden)"), "{warning}");
 }
 
 async fn a_hard_case_is_not_blamed(site: &TestApp<Processes>) {
     let class = Class::new(site, &[&RIGHT_CASE[..], &MODEL].concat()).await;
-    class.verify();
     let report = class.grade(&download("a.py", &[PLUS_TWO; 10]), "").await;
     assert_eq!(json!([report["warnings"], column(&report, "needs_teacher")]), json!([[], vec![false; 10]]));
 
-    let report = class.grade(&download("a.py", &["print(0)"; 3]), "").await;
+    let report = class.grade(&download("a.c", &["int main(void) { return 0; }"; 3]), "").await;
     assert!(report["warnings"][0].as_str().unwrap().starts_with("none of the 3"), "{report}");
     assert_eq!(column(&report, "grade"), json!([0.0, 0.0, 0.0]));
 }
 
-async fn a_driver_that_does_not_compile_gives_no_zeros(site: &TestApp<Processes>) {
-    let driver = "#include <stdio.h>\n#include \"solution.c\"\nint main(void) { printf(\"%d\", twice(2)); }";
-    let right = "int twice(int n) { return 2 * n; }";
-    let class = Class::new(site, &[("include/c/main.c", &driver.replace(';', ""))]).await;
-    let three = download("a.c", &[right; 3]);
-    let report = class.grade(&three, "").await;
-    assert_eq!(json!([report["complete"], column(&report, "grade")]), json!([false, [null, null, null]]));
-    assert!(report["problem_warnings"][0]["details"].as_str().unwrap().contains("main.c"), "{report}");
-    assert!(!files_of(&report).contains("main.c"), "{}", files_of(&report));
-    let report = class.grade(&three, "write_zeros=true").await;
-    assert_eq!(json!([report["complete"], column(&report, "grade")]), json!([true, [0.0, 0.0, 0.0]]));
-    assert_eq!(report["problem_warnings"].as_array().unwrap().len(), 1);
-
-    class.upload(&[("include/c/main.c", driver)]).await;
-    let other_signature = "int twice(int n, int m) { return n + m; }";
-    for (programs, grades) in
-        [(&[other_signature][..], json!([0.0])), (&[other_signature, right, right], json!([0.0, 10.0, 10.0]))]
-    {
-        let report = class.grade(&download("a.c", programs), "rejudge=true").await;
-        assert_eq!(json!([report["problem_warnings"], column(&report, "grade")]), json!([[], grades]));
-    }
-    // Submissions have now passed this version.
-    let report = class.grade(&download("a.c", &[other_signature; 3]), "").await;
-    assert_eq!(column(&report, "grade"), json!([0.0, 0.0, 0.0]));
-}
-
-async fn a_drivers_syntax_error_ends_the_wait(site: &TestApp<Processes>) {
-    let driver = "from solution import twice\nprint(twice(int(input())))";
-    let class = Class::new(site, &[("include/python/main.py", driver.strip_suffix(')').unwrap())]).await;
-    let download = download("a.py", &["def twice(n): return 2 * n"; 2]);
-    let report = class.grade(&download, "").await;
-    assert!(report["problem_warnings"][0]["details"].as_str().unwrap().contains("SyntaxError"), "{report}");
-    assert_eq!(json!([report["complete"], column(&report, "grade")]), json!([false, [null, null]]));
-    assert!(!files_of(&report).contains("SyntaxError"));
-
-    class.upload(&[("include/python/main.py", driver)]).await;
-    let report = class.grade(&download, "").await;
-    assert_eq!(json!([report["outdated"], report["problem_warnings"]]), json!([true, []]));
-    assert_eq!(column(&class.grade(&download, "rejudge=true").await, "grade"), json!([10.0, 10.0]));
+async fn each_case_gets_its_own_cause(site: &TestApp<Processes>) {
+    let class = Class::new(site, &[&RIGHT_CASE[..], &[("last.in", "4"), ("last.out", "8")]].concat()).await;
+    let report = class.grade(&download("a.py", &["print({2: 4, 4: 0}[int(input())])"]), "").await;
+    assert_eq!(column(&report, "remark"), json!(["fails case 2: crashed: KeyError: 3; fails case 3: wrong answer"]));
 }
 
 async fn an_unticked_verdict_counts_until_the_next_version(site: &TestApp<Processes>) {

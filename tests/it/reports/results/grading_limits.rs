@@ -61,7 +61,7 @@ async fn a_limit_refuses_all_or_skips_one() {
         let mut rows = within(limits).await.unwrap().hand_ins;
         rows.retain(|row| row.grade.is_none());
         assert_eq!(Vec::from_iter(rows.iter().map(|row| &row.student)), ["Bob (102)"], "{remark}");
-        assert!(rows[0].remark.as_ref().unwrap().contains(remark), "{:?}", rows[0].remark);
+        assert!(rows[0].remark().unwrap().contains(remark), "{:?}", rows[0].remarks);
     }
     assert!(within(exact).await.unwrap().is_complete());
 

@@ -1,6 +1,8 @@
 //! The table of users by problems, and the grading of a folder.
 
 mod class;
+mod class_drivers;
+mod class_verification;
 mod downloads;
 mod folder;
 mod gradebook;

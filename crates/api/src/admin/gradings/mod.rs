@@ -44,7 +44,7 @@ query! {
         /// Fill only the empty cells of the gradebook
         #[param(value_type = Option<bool>)]
         keep_grades: bool = flag(),
-        /// Give zeros although nobody earns anything, and no solution in their language has passed the problem
+        /// Give the zeros that would be withheld because the problem may be at fault
         #[param(value_type = Option<bool>)]
         write_zeros: bool = flag(),
         /// First rejudge the problem's outdated submissions in the course or contest, except kept verdicts
@@ -59,6 +59,8 @@ query! {
 }
 
 /// Grades a download from Moodle, Canvas or Blackboard, and returns the grades and the feedback.
+///
+/// If the problem has solutions that haven't been verified, the grading verifies them too.
 ///
 /// The grading stops when the client leaves, when the replica shuts down, or after 30 minutes. The same request
 /// continues it on any replica, and judges nothing twice.

@@ -3,9 +3,10 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use judge_relay_grading::feedback;
-use judge_relay_grading::grades::class::Warning;
+use judge_relay_grading::grades::evidence::Unchecked;
 use judge_relay_grading::grades::statistics::Statistics;
 use judge_relay_grading::grades::table::{Need, Row, Table};
+use judge_relay_grading::grades::warning::Warning;
 use judge_relay_operations::common::spreadsheet::{BYTE_ORDER_MARK, Dialect};
 use judge_relay_operations::grading::{GradedProblem, Report};
 use judge_relay_store::reports::result_table::CountedSubmission;
@@ -25,6 +26,7 @@ pub struct GradingReport {
     problem: GradedProblem,
     /// The signs that the problem is at fault. They may name secret cases, and quote the driver.
     problem_warnings: Vec<ProblemWarning>,
+    unchecked: Unchecked,
     statistics: Statistics,
     /// moodle, canvas or blackboard.
     platform: String,
@@ -57,7 +59,7 @@ pub struct GradingReport {
 pub struct ProblemWarning {
     /// It is in `warnings` too.
     text: String,
-    /// What a compiler or a program has printed.
+    /// What a compiler, a program or the verification said.
     details: Option<String>,
 }
 
@@ -122,6 +124,7 @@ impl GradingReport {
             complete,
             problem: report.problem,
             problem_warnings: report.warnings.iter().map(ProblemWarning::of).collect(),
+            unchecked: report.unchecked,
             statistics: report.statistics,
             platform: report.layout.map(|layout| layout.platform.option()).unwrap_or_default(),
             submitted: report.graded.len() - unchanged,
@@ -144,13 +147,14 @@ impl GradingReport {
 
 impl ProblemWarning {
     fn of(warning: &Warning) -> ProblemWarning {
-        ProblemWarning { text: warning.to_string(), details: warning.details().map(str::to_owned) }
+        ProblemWarning { text: warning.to_string(), details: warning.details() }
     }
 }
 
 impl GradedHandIn {
     fn of(row: Row) -> GradedHandIn {
         GradedHandIn {
+            remark: row.remark(),
             student: row.student,
             user_id: row.user_id,
             submission_id: row.submission_id,
@@ -161,7 +165,6 @@ impl GradedHandIn {
             replaces: row.replaces.map(f64::from),
             status: row.status,
             can_be_changed: row.can_be_changed,
-            remark: row.remark,
         }
     }
 }

@@ -59,6 +59,8 @@ pub struct GradingProgress {
     total: usize,
     /// Whether a verdict takes unusually long.
     waiting: bool,
+    /// Whether the class has been judged, and the report is waiting for the problem's verification.
+    verifying: bool,
 }
 
 impl GradingEvent {
@@ -135,8 +137,9 @@ async fn run(
     let observer = |progress: Progress<'_>| match progress {
         Progress::Submitting { total, .. } => sender.send_modify(|shown| shown.total = total),
         Progress::Waiting(_) => sender.send_modify(|shown| shown.waiting = true),
+        Progress::Verifying => sender.send_modify(|shown| shown.verifying = true),
         Progress::Judged { done, total, .. } => {
-            _ = sender.send_replace(GradingProgress { done, total, waiting: false })
+            _ = sender.send_replace(GradingProgress { done, total, ..GradingProgress::default() })
         }
         Progress::Hint(text) | Progress::Warning(text) => warnings.borrow_mut().push(text),
         Progress::Note(text) => notes.borrow_mut().push(text),

@@ -16,7 +16,7 @@ use judge_relay_store::problems::{self, Version};
 use uuid::Uuid;
 
 pub use self::checker::{CompileFailure, can_compile};
-use self::plan::Plan;
+use self::plan::{Plan, Requester};
 pub use self::report::{Verification, WaitingSolution};
 pub use self::steps::advance;
 pub use self::trials::Trial;
@@ -56,20 +56,39 @@ pub async fn start(session: Session<'_>, problem_id: &str, input: Input<StartVer
     let lane = command.lane.as_deref().unwrap_or(DEFAULT_LANE);
     lanes::require(session, &[lane]).await?;
     let version = super::report::find(session, problem_id, None).await?;
-    let plan = Plan::make(session, &version, lane, &command).await?;
+    let plan = Plan::make(session, &version, lane, &command, Requester::Operator).await?;
+    read(session, add(session, &version, &plan, &command).await?).await
+}
+
+/// The solutions that [`start_for_grading`] would judge now.
+pub(crate) async fn needed_for_grading(session: Session<'_>, version: &Version) -> Outcome<Vec<WaitingSolution>> {
+    let mut plan = Plan::default();
+    plan.add_solutions(session, version, &StartVerification::default(), Requester::Grading).await?;
+    Ok(plan.entries.iter().map(WaitingSolution::of).collect())
+}
+
+/// Returns the verification's id. A site without the usual lane verifies in the one for submissions.
+pub(crate) async fn start_for_grading(session: Session<'_>, version: &Version) -> Outcome<Uuid> {
+    let has_usual_lane = lanes::names(session).await?.iter().any(|name| name == DEFAULT_LANE);
+    let lane = if has_usual_lane { DEFAULT_LANE } else { "default" };
+    let command = StartVerification::default();
+    let plan = Plan::make(session, version, lane, &command, Requester::Grading).await?;
+    add(session, version, &plan, &command).await
+}
+
+async fn add(session: Session<'_>, version: &Version, plan: &Plan, command: &StartVerification) -> Outcome<Uuid> {
     let new = NewVerification {
-        version: &version,
+        version,
         is_checker_only: command.checker_only == Some(true),
         plan: serde_json::json!(plan),
         timeout_seconds: command.timeout_seconds.unwrap_or(DEFAULT_TIMEOUT_SECONDS),
         by: session.by,
     };
-    match session.store(verifications::add(session.pool, new)).await? {
-        Some(id) => read(session, id).await,
-        None => Err(OperationError::NotNow(format!(
+    session.store(verifications::add(session.pool, new)).await?.ok_or_else(|| {
+        OperationError::NotNow(format!(
             "{OPEN_MAX} verifications of this version are unfinished; wait until one has ended"
-        ))),
-    }
+        ))
+    })
 }
 
 pub async fn read(session: Session<'_>, id: Uuid) -> Outcome<Verification> {

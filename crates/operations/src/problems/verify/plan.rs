@@ -19,6 +19,9 @@ use crate::problems::sources;
 use crate::problems::support::Support;
 use crate::{OperationError, Outcome, Session};
 
+const TOO_SLOW_FOR_GRADING: &str =
+    "a grading doesn't run wrong solutions on every case; verify the problem yourself to judge this one";
+
 #[derive(Default, Serialize, Deserialize)]
 pub struct Plan {
     pub lane: String,
@@ -66,6 +69,14 @@ pub struct Entry {
     pub ending: Option<Ending>,
 }
 
+/// Who has asked for a verification.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Requester {
+    Operator,
+    /// A class is waiting, so it skips the solutions that could take far longer than a hand-in.
+    Grading,
+}
+
 impl Entry {
     pub fn new(stage: Stage, index: usize, path: &str, language: &str) -> Entry {
         Entry {
@@ -109,6 +120,7 @@ impl Plan {
         version: &Version,
         lane: &str,
         command: &StartVerification,
+        requester: Requester,
     ) -> Outcome<Plan> {
         let mut plan = Plan { lane: lane.to_owned(), ..Plan::default() };
         if command.checker_only == Some(true) {
@@ -116,10 +128,10 @@ impl Plan {
             return Ok(plan);
         }
         plan.time_rule = time_limit::rule(version, command.derive_time_limit == Some(true));
-        plan.add_solutions(session, version, command).await?;
+        plan.add_solutions(session, version, command, requester).await?;
         checker::plan_answer(session, version, &mut plan).await?;
         checker::plan_empty_output(session, version, &mut plan).await?;
-        plan.entries.sort_by_key(|entry| entry.stage);
+        plan.entries.sort_by_key(|entry| (entry.stage, entry.label != Label::Accepted));
         Ok(plan)
     }
 
@@ -137,11 +149,12 @@ impl Plan {
         self.entries.iter().filter(move |entry| entry.stage == stage)
     }
 
-    async fn add_solutions(
+    pub async fn add_solutions(
         &mut self,
         session: Session<'_>,
         version: &Version,
         command: &StartVerification,
+        requester: Requester,
     ) -> Outcome<()> {
         let has_jobs = Support::read(session).await?.has_jobs();
         let report = session.store(controller::report(session.pool)).await?;
@@ -167,13 +180,18 @@ impl Plan {
             let bytes = if has_jobs { request.source.len() } else { request.source_bytes() };
             let path = solution.path.clone();
             let is_optional = BuiltInLanguage::named(language).is_some_and(|built_in| built_in.is_optional);
+            let is_for_grading = requester == Requester::Grading;
+            // A trial in any other language would wait until the operator has installed it.
+            let must_work = is_optional || (is_for_grading && !sandboxes.is_empty());
             if !version.definition.takes(language) {
                 self.skipped.push(SkippedSolution { path, reason: format!("the problem does not take {language}") });
             } else if bytes > room {
                 let reason = format!("a request for this problem has room for only {room} bytes of source");
                 self.skipped.push(SkippedSolution { path, reason });
-            } else if is_optional && !works(language) {
+            } else if must_work && !works(language) {
                 self.skipped.push(SkippedSolution { path, reason: format!("no sandbox has the language {language}") });
+            } else if is_for_grading && entry.is_decided_by_worst_case(version) {
+                self.skipped.push(SkippedSolution { path, reason: TOO_SLOW_FOR_GRADING.to_owned() });
             } else {
                 self.entries.push(entry);
             }

@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::checker::{self, CompileFailure};
-use super::plan::{Plan, Stage};
+use super::plan::{Entry, Plan, Stage};
 use super::time_limit;
 use super::trials::Trial;
 
@@ -56,6 +56,12 @@ pub struct WaitingSolution {
     pub expected: Label,
 }
 
+impl WaitingSolution {
+    pub(super) fn of(entry: &Entry) -> WaitingSolution {
+        WaitingSolution { path: entry.path.clone(), language: entry.language.clone(), expected: entry.label }
+    }
+}
+
 impl Verification {
     pub(super) fn of(row: &VerificationRow, plan: &Plan, version: &Version) -> Verification {
         let mut report = Verification {
@@ -96,11 +102,7 @@ impl Verification {
         for entry in &plan.entries {
             match (entry.stage, &entry.ending) {
                 (Stage::Measure | Stage::Solutions, Some(ending)) => self.solutions.push(ending.trial.clone()),
-                (Stage::Measure | Stage::Solutions, None) => self.waiting.push(WaitingSolution {
-                    path: entry.path.clone(),
-                    language: entry.language.clone(),
-                    expected: entry.label,
-                }),
+                (Stage::Measure | Stage::Solutions, None) => self.waiting.push(WaitingSolution::of(entry)),
                 (Stage::Compile, Some(ending)) => match checker::compile_failure(version, entry.index, ending) {
                     Ok(failure) => self.compile_failures.extend(failure),
                     Err(warning) => self.warnings.push(warning),
