@@ -148,6 +148,7 @@ fn a_teacher_corrects_a_wrong_case_in_one_tab() {
             browser.press("#grades [name=rejudge]").await;
             browser.until("document.querySelector('#grades:focus #grades-mean')?.innerText === '8.33'").await;
             assert_eq!(browser.run("return document.querySelector('.grades-alarm')").await, json!(null));
+            browser.until("document.querySelector('#grades code')?.innerText === 'submissions/accepted/'").await;
             look(&format!("corrected-{language}")).await;
         }
     });

@@ -99,10 +99,14 @@ impl Evidence {
         self.models(scope).any(|model| model.cases.get(number - 1).is_some_and(|result| result.has_credit()))
     }
 
+    pub fn has_unproven_driver(&self, language: &str) -> bool {
+        self.drivers.contains_key(language) && !self.is_proven(self.scope_of(language))
+    }
+
     pub fn unchecked(&self, graded: &[Graded]) -> Unchecked {
         let lacks_model = |scope| self.models(scope).next().is_none();
         let mut drivers = self.drivers_of(graded.iter());
-        drivers.retain(|driver| lacks_model(Scope::Driver(driver)) && !self.is_proven(Scope::Driver(driver)));
+        drivers.retain(|driver| lacks_model(Scope::Driver(driver)) && self.has_unproven_driver(driver));
         Unchecked {
             expected_outputs: lacks_model(Scope::Everyone),
             drivers: drivers.into_iter().map(str::to_owned).collect(),

@@ -130,10 +130,13 @@ impl Writer<'_> {
 }
 
 fn may_quote_faulty_driver(one: &Graded, evidence: &Evidence) -> bool {
-    let is_from_older_version = one.is_verdict_kept || one.withheld == Some(Withheld::Outdated);
-    let may_be_older_drivers = one.error_site == ErrorSite::Driver || one.verdict.as_deref() == Some("compile_error");
-    evidence.drivers.contains_key(&one.language)
-        && (one.caveat == Some(Caveat::Problem) || (is_from_older_version && may_be_older_drivers))
+    let has_compile_error = one.verdict.as_deref() == Some("compile_error");
+    let has_crashed_in_driver = one.error_site == ErrorSite::Driver && !has_compile_error;
+    if one.is_verdict_kept || one.withheld == Some(Withheld::Outdated) {
+        return evidence.drivers.contains_key(&one.language) && (has_compile_error || has_crashed_in_driver);
+    }
+    // A driver that passes some cases compiles, but it can still crash in others.
+    evidence.has_unproven_driver(&one.language) && (one.caveat == Some(Caveat::Problem) || has_crashed_in_driver)
 }
 
 /// Whether the verdict's details would mislead the student, or may quote a faulty driver. The results, which a folder's
@@ -149,24 +152,28 @@ mod tests {
     #[test]
     fn only_a_proven_current_driver_is_quoted() {
         let drivers = ["c", "java"].map(|language| (language.to_owned(), language.to_owned())).into();
-        let evidence = Evidence { drivers, ..Evidence::default() };
+        let evidence = Evidence { drivers, accepted_languages: ["java".to_owned()].into(), ..Evidence::default() };
         let outdated = Some(Withheld::Outdated);
         let doubted = Some(Caveat::Problem);
-        for (language, verdict, withheld, caveat, is_hidden) in [
-            ("c", "compile_error", None, None, false),
-            ("c", "runtime_error", None, doubted, true),
-            ("java", "compile_error", outdated, None, true),
-            ("java", "wrong_answer", outdated, None, false),
-            ("cpp", "compile_error", outdated, doubted, false),
+        for (language, verdict, error_site, withheld, caveat, is_hidden) in [
+            ("c", "compile_error", ErrorSite::Driver, None, None, false),
+            ("c", "runtime_error", ErrorSite::Unknown, None, None, false),
+            ("c", "runtime_error", ErrorSite::Unknown, None, doubted, true),
+            ("c", "runtime_error", ErrorSite::Driver, None, None, true),
+            ("java", "runtime_error", ErrorSite::Driver, None, None, false),
+            ("java", "compile_error", ErrorSite::OwnFile, outdated, None, true),
+            ("java", "wrong_answer", ErrorSite::Unknown, outdated, None, false),
+            ("cpp", "compile_error", ErrorSite::Unknown, outdated, None, false),
         ] {
             let one = Graded {
                 language: language.to_owned(),
                 verdict: Some(verdict.to_owned()),
+                error_site,
                 withheld,
                 caveat,
                 ..Graded::default()
             };
-            assert_eq!(may_quote_faulty_driver(&one, &evidence), is_hidden, "{language}, {verdict}");
+            assert_eq!(may_quote_faulty_driver(&one, &evidence), is_hidden, "{language}, {verdict}, {error_site:?}");
         }
     }
 }
