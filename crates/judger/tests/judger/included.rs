@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use crate::cases::run_cases;
 use crate::harness::{Rig, Sandbox, with};
+use crate::skips::has_command;
 use crate::typed::{job, jury};
 
 const SOURCE: &str = "/program/source/text";
@@ -53,6 +54,14 @@ fn stale_encodings(rig: &Rig) {
         with(job, "/program/further_files", json!({"source_path": "solution.py", "texts": {"helper.py": script("")}}));
     let job = with(job, "/check", json!({"checker": jury("icpc", "python", &script("exit(42)"))}));
     rig.expect(&job, "Accepted Accepted");
+}
+
+#[test]
+fn ruby_reads_a_stale_encoding_as_utf_8() {
+    if has_command("ruby") {
+        let source = "# encoding: Windows-1251\nputs '好'.length";
+        Rig::new(Sandbox::Local, "ruby", &[]).expect(&job("ruby", source, &[("", "1")]), "Accepted");
+    }
 }
 
 fn a_script_with_a_driver(rig: &Rig) {
