@@ -32,6 +32,8 @@ pub struct Runner {
     pub sandbox: Arc<dyn Sandbox>,
     /// How many cases it runs at once.
     pub slots: usize,
+    /// The slots of the judger's largest sandbox.
+    pub most_slots: usize,
     /// `None` if its files need no turns on the network.
     pub route: Option<Route>,
     /// `None` if fetching an output costs nothing.
@@ -62,6 +64,7 @@ impl Runner {
             name,
             sandbox,
             slots: 1,
+            most_slots: 1,
             route: None,
             digests: None,
             transfers: Rc::default(),

@@ -101,8 +101,7 @@ impl Output {
             Output::Compiled { compilation, run, .. } => (compilation.result.as_ref().err().copied(), run),
             Output::Judged { case, .. } => (case.end, &case.run),
         };
-        let is_costly =
-            matches!(run.symptom, Some(Symptom::Killed { .. } | Symptom::MemoryShare | Symptom::EarlyExit { .. }));
+        let is_costly = matches!(run.symptom, Some(Symptom::Killed { .. } | Symptom::MemoryShare | Symptom::EarlyExit));
         run.is_time_out || is_costly || matches!(end, Some(End::CpuLimit | End::WallLimit))
     }
 }
@@ -353,7 +352,7 @@ mod tests {
 
     #[test]
     fn leaving_a_manager_waiting_makes_the_user_slow() {
-        for (symptom, is_slow) in [(None, false), (Some(Symptom::EarlyExit { has_other_processes: false }), true)] {
+        for (symptom, is_slow) in [(None, false), (Some(Symptom::EarlyExit), true)] {
             let case = JudgedCase::unexplained(CaseResult::default(), run_of(Step::Case(0), symptom), None);
             assert_eq!(Output::Judged { index: 0, case: Box::new(case) }.is_slow(), is_slow);
         }

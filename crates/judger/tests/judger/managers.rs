@@ -74,6 +74,25 @@ fn a_memory_rerun_waits_for_the_sandbox_with_the_most_slots() {
     assert_eq!(kinds_of(&rig.result(job)), "Accepted");
 }
 
+#[test]
+fn a_case_is_rerun_only_if_that_can_change_its_result() {
+    let sandbox = GoJudge::start();
+    let flags = ["--sandbox", &sandbox.url(), "--slots", "1", "--only-languages", LANGUAGES];
+    let rig = Rig::start(&flags, TOKEN).unwrap().ready();
+    let spins = format!("{ADDS_ONE}; read more; {SPIN}");
+    let spins_after_its_input = with(managed(1, &spins, "exec 8>&-; read value <&9 || exit 1"), CPU, 100);
+    for (job, kind, runs) in [
+        (spins_after_its_input, "TimeLimitExceeded", 1),
+        (managed(2, "", REPORTS), "WrongAnswer", 2),
+        // With a single slot, a rerun wouldn't get more memory.
+        (using(96, 2048), "MemoryLimitExceeded", 1),
+    ] {
+        let before = sandbox.server.runs_of("mkfifo");
+        rig.expect(&job, kind);
+        assert_eq!(sandbox.server.runs_of("mkfifo") - before, runs, "{}", job["program"]["source"]);
+    }
+}
+
 /// The first of 32 processes uses this much memory.
 fn using(mib: u64, limit_mib: u64) -> Value {
     let fills = format!("[ $1 != 0 ] || dd if=/dev/zero of=/dev/null bs={mib}M count=1 iflag=fullblock");
@@ -160,7 +179,7 @@ fn closed_pipes(rig: &Rig) {
 /// The manager fails only in the first run, which it recognizes by the script's argument for the hidden time.
 fn a_clean_rerun_proves_nothing(rig: &Rig) {
     let fails_once = r#"tr '\0' '\n' </proc/$PPID/cmdline | grep -qx 0 && sleep 0.3 && exit 1; rule 1 fine"#;
-    rig.expect(&managed(1, ADDS_ONE, fails_once), FAULT);
+    expect(rig, &managed(1, ADDS_ONE, fails_once), FAULT, "behaves differently from run to run");
     rig.expect(&managed(1, ADDS_ONE, &format!("cat <&9; {fails_once}")), FAULT);
 }
 

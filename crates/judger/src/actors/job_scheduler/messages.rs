@@ -122,6 +122,7 @@ impl Handler<Found> for JobScheduler {
         self.removed.extend(removed.into_iter().map(|name| (name, Instant::now())));
         self.removed.retain(|name, at| at.elapsed() < REMOVAL_LISTED_FOR && !sandboxes.contains_key(name));
         let cache_bytes = self.settings.options.sandbox_cache_bytes;
+        let most_slots = self.settings.sources.iter().map(|source| source.slots).max().unwrap_or(1);
         for (name, FoundSandbox { sandbox, slots, is_unlisted }) in sandboxes {
             // An alert sees no increase in a series that begins at 1.
             Counter::UnconfirmedFailures.add(&name, 0.0);
@@ -129,6 +130,7 @@ impl Handler<Found> for JobScheduler {
             let state = state.or_insert_with(|| {
                 let mut runner = Runner::new(name.clone(), Arc::clone(&sandbox), cache_bytes);
                 runner.slots = slots;
+                runner.most_slots = most_slots;
                 if name != LOCAL {
                     runner.route = Some(Route::new(&self.network));
                     runner.digests = Some(Digests::new(name, sandbox, Arc::clone(&self.accepted_outputs)));

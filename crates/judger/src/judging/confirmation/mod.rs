@@ -160,7 +160,7 @@ fn check_for(symptom: Symptom, conditions: Conditions) -> Check {
         Symptom::Killed { memory } if conditions.is_alone => Check::Memory(memory),
         // Beside neighbours, a further program would only get them killed too.
         Symptom::Killed { .. } => Check::Room,
-        Symptom::DialogueCpuLimit | Symptom::MemoryShare | Symptom::EarlyExit { .. } => Check::Room,
+        Symptom::DialogueCpuLimit | Symptom::MemoryShare | Symptom::EarlyExit => Check::Room,
         Symptom::Error | Symptom::ShellCode | Symptom::MemoryLimit | Symptom::CutOutput => Check::Languages,
     }
 }
@@ -170,7 +170,7 @@ fn repetition(run: &Run, symptom: Symptom, check: PassedCheck, repeated: &[Run])
     let alike: Vec<&Run> = repeated.iter().filter(|earlier| run.confirms(earlier)).collect();
     let same = run.conditions;
     match symptom {
-        Symptom::Error => None,
+        Symptom::Error | Symptom::EarlyExit => None,
         Symptom::ShellCode | Symptom::CutOutput => {
             let is_allowed = run.evidence.is_impaired || has_second_chance(repeated);
             (alike.is_empty() && is_allowed).then_some(same)
@@ -185,7 +185,6 @@ fn repetition(run: &Run, symptom: Symptom, check: PassedCheck, repeated: &[Run])
         Symptom::MemoryShare => {
             (!same.has_most_slots).then_some(Conditions { is_alone: true, has_most_slots: true, ..same })
         }
-        Symptom::EarlyExit { has_other_processes } => (has_other_processes && alike.is_empty()).then_some(same),
         Symptom::Killed { .. } => (alike.is_empty() || !same.is_alone).then_some(Conditions { is_alone: true, ..same }),
         Symptom::WallLimit { interactor_time } => {
             let given = same.extra_time;
@@ -228,7 +227,7 @@ impl Run {
                 | Symptom::ShellCode
                 | Symptom::MemoryLimit
                 | Symptom::MemoryShare
-                | Symptom::EarlyExit { .. }
+                | Symptom::EarlyExit
                 | Symptom::DialogueCpuLimit,
             )
             | None => false,

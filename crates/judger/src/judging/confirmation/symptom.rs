@@ -22,9 +22,8 @@ pub enum Symptom {
     MemoryLimit,
     /// A process has exceeded its share of the memory, which is lower than its limit.
     MemoryShare,
-    /// A process ended while the manager was waiting. If there are others, a stalled host could have kept it waiting
-    /// for one of those instead.
-    EarlyExit { has_other_processes: bool },
+    /// A process ended while the manager was waiting. A rerun has already confirmed that.
+    EarlyExit,
     /// A full store may have cut the output, or the message of a checker. Any program can print such an output.
     CutOutput,
     /// The program of a dialogue has used up its CPU time, which depends on the [`Placement`](super::Placement). Any
@@ -77,7 +76,7 @@ impl Symptom {
             Symptom::ShellCode => "exited with code 126 or 137",
             Symptom::MemoryLimit => "just exceeded its memory limit",
             Symptom::MemoryShare => "exceeded its share of a slot's memory",
-            Symptom::EarlyExit { .. } => "left its manager waiting",
+            Symptom::EarlyExit => "left its manager waiting",
             Symptom::CutOutput => "lost a part of its output",
             Symptom::DialogueCpuLimit => "exceeded its time limit in a dialogue",
         }

@@ -123,8 +123,7 @@ fn the_second_failure_counts() {
         (DialogueCpuLimit, "repeat count"),
         (KILLED, "alone count"),
         (MemoryShare, "alone count"),
-        (Symptom::EarlyExit { has_other_processes: false }, "count count"),
-        (Symptom::EarlyExit { has_other_processes: true }, "repeat count"),
+        (Symptom::EarlyExit, "count count"),
     ] {
         assert_eq!(decisions(vec![failed(0, symptom); 2]), expected, "{symptom:?}");
         assert_eq!(decisions(vec![impaired(failed(0, symptom)); 2]), expected, "{symptom:?}");

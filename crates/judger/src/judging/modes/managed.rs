@@ -26,9 +26,12 @@ const NAMED_PIPES: &str = include_str!("named_pipes.bash");
 const EVENT_BYTES: usize = 4096;
 /// The script hides the end of each output for at least this long.
 const HIDDEN_END_MIN: Duration = Duration::from_millis(250);
+/// How long a busy host may hold up a process, on top of slowing it down.
+const STALL_TIME: Duration = Duration::from_secs(1);
 /// The manager has the case in this file, and on its standard input.
 const INPUT: &str = "input.txt";
 const ENDED_EARLY: &str = "the program ended while the manager was waiting for its reply, and the manager then failed";
+const CLEAN_RERUN: &str = "a rerun didn't fail, so the manager or the program behaves differently from run to run";
 
 struct Managed<'a> {
     case: &'a CaseRun<'a>,
@@ -56,11 +59,14 @@ impl Ended {
         self.manager.end == End::WallLimit && self.manager.cpu < self.manager.wall / 2
     }
 
-    /// The processes whose time and failure count. A process may fail in any way once its input has ended, so that
-    /// counts only against points.
+    /// The processes whose time and failure count. A process may crash once its input has ended, so that counts only
+    /// against points.
     fn counted(&self) -> impl Iterator<Item = usize> {
-        (0..self.runs.len()).filter(|index| {
-            self.gives_points() || self.events.ended_first.contains(index) || self.runs[*index].end == End::Exited(0)
+        (0..self.runs.len()).filter(|index| match self.runs[*index].end {
+            _ if self.gives_points() => true,
+            End::Exited(0) => true,
+            End::CpuLimit | End::WallLimit => self.events.ended.contains(index),
+            _ => self.events.ended_first.contains(index),
         })
     }
 
@@ -125,9 +131,15 @@ impl Managed<'_> {
             symptom = None;
             ended.ruling = Ruling::new(Kind::TimeLimitExceeded, "the processes together exceeded the time limit");
         } else if failure.is_none() {
-            if rulings::is_judge_failure(ended.ruling.kind) && self.was_manager_waiting(&ended).await? {
-                symptom = Some(Symptom::EarlyExit { has_other_processes: self.processes > 1 });
-                ended.ruling = Ruling::new(Kind::WrongAnswer, ENDED_EARLY);
+            match self.rerun_with_hidden_ends(&ended).await? {
+                Some(rerun) if rerun.gives_points() => {
+                    ended.ruling.message = format!("{}; {CLEAN_RERUN}", ended.ruling.message);
+                }
+                Some(rerun) if rerun.events.has_waited => {
+                    symptom = Some(Symptom::EarlyExit);
+                    ended.ruling = Ruling::new(Kind::WrongAnswer, ENDED_EARLY);
+                }
+                _ => {}
             }
             // Unless the manager is at fault, a process is still held to its limits after its input has ended.
             if !rulings::is_judge_failure(ended.ruling.kind) {
@@ -153,9 +165,10 @@ impl Managed<'_> {
     /// Names the process that has failed, and its share of the memory if that is what it has exceeded.
     fn for_process(&self, index: usize, run: &Outcome, mut failure: Ruling, symptom: &mut Option<Symptom>) -> Ruling {
         let share = run.limits.memory;
-        if run.end == End::MemoryLimit && share < self.own_command().limits.memory {
+        let limit = self.own_command().limits.memory;
+        if run.end == End::MemoryLimit && share < limit {
             failure.message = format!("the program exceeded {} MiB, its share of the sandbox's memory", share / MIB);
-            if !self.case.conditions.has_most_slots {
+            if share < memory_of_process(limit, self.processes, self.case.runner.most_slots) {
                 *symptom = Some(Symptom::MemoryShare);
             }
         }
@@ -169,20 +182,22 @@ impl Managed<'_> {
     /// Many managers fail when a process exits without replying, just as they would for a bug of their own. To tell the
     /// two apart, the case is rerun, and the end of each output is hidden until well after the time of the failure. A
     /// manager with a bug fails before then or not at all. One that needs a reply sits idle, and then gives no points.
-    async fn was_manager_waiting(&self, first: &Ended) -> Result<bool, SandboxError> {
-        if first.events.ended.is_empty() || first.has_manager_hung() {
-            return Ok(false);
+    /// Returns `None` if there's no such doubt.
+    async fn rerun_with_hidden_ends(&self, first: &Ended) -> Result<Option<Ended>, SandboxError> {
+        if !rulings::is_judge_failure(first.ruling.kind) || first.events.ended.is_empty() || first.has_manager_hung() {
+            return Ok(None);
         }
         // A manager that spins at the end of an output would otherwise use up its long time limit again.
         let has_spun = first.manager.end == End::CpuLimit;
-        let processes_time = first.runs.iter().map(|run| run.wall).max().unwrap_or_default();
-        let time = if has_spun { processes_time + self.start_time() + HIDDEN_END_MIN } else { first.manager.wall };
-        let mut commands = self.commands(2 * time);
+        let program_time = first.runs.iter().map(|run| run.wall).max().unwrap_or_default();
+        let manager_delay =
+            if has_spun { self.start_time() + HIDDEN_END_MIN } else { first.manager.wall.saturating_sub(program_time) };
+        let allowance = time_for_processes(program_time, self.processes, self.process_command(0).limits.wall);
+        let mut commands = self.commands(allowance + 2 * manager_delay);
         if let Some(manager) = commands.last_mut().filter(|_| has_spun) {
-            manager.limits.cpu = manager.limits.cpu.min(time);
+            manager.limits.cpu = manager.limits.cpu.min(program_time + manager_delay);
         }
-        let again = self.talk(&commands).await?;
-        Ok(again.events.has_waited && !again.gives_points())
+        self.talk(&commands).await.map(Some)
     }
 
     async fn talk(&self, commands: &[Command<'_>]) -> Result<Ended, SandboxError> {
@@ -241,6 +256,12 @@ impl Managed<'_> {
     }
 }
 
+/// How long a rerun allows for processes that first took `time`. With several of them, an idle manager may only be
+/// waiting for a delayed one, so the margin is wider. The wall limit keeps it from costing more than a timeout's rerun.
+fn time_for_processes(time: Duration, processes: u32, wall_limit: Duration) -> Duration {
+    wall_limit.min(if processes > 1 { 4 * time + STALL_TIME } else { 2 * time })
+}
+
 /// The lesser of a process's limit and its share of the memory of so many slots.
 fn memory_of_process(limit: u64, processes: u32, slots: usize) -> u64 {
     limit.min(slots as u64 * u64::from(SLOT_MEMORY_MIB) * MIB / u64::from(processes))
@@ -255,6 +276,14 @@ mod tests {
         let events = Events::parse("ended 2\nclosed 2\nclosed 1\nended 1\nexited\nended 0\nwaited\n");
         assert_eq!(events, Events { ended: [1, 2].into(), ended_first: [2].into(), has_waited: false });
         assert!(Events::parse("ended 0\nwaited\nexited\n").has_waited);
+    }
+
+    #[test]
+    fn a_rerun_allows_more_time_up_to_the_wall_limit() {
+        for (first_ms, processes, rerun_ms) in [(10, 1, 20), (10, 2, 1040), (3000, 1, 4000), (2000, 2, 4000)] {
+            let time = time_for_processes(Duration::from_millis(first_ms), processes, Duration::from_secs(4));
+            assert_eq!(time.as_millis(), rerun_ms, "{first_ms}, {processes}");
+        }
     }
 
     #[test]
