@@ -36,6 +36,8 @@ pub struct Draft {
     pub memory: Option<Stated>,
     pub output: Option<Stated>,
     pub way: Way,
+    /// The settings of an IOI task don't say whether a manager's processes use their standard streams.
+    pub is_user_io_unstated: bool,
     pub arguments: Vec<String>,
     /// As in [`Definition::case_arguments`](judge_relay_judging::problem::Definition::case_arguments).
     pub case_arguments: BTreeMap<usize, Vec<String>>,

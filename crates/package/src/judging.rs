@@ -355,7 +355,8 @@ fn case_arguments(
             (Way::IcpcComparison | Way::Checker(_), _) => {}
             (Way::Interactor(interactor, _), _) if interactor.is_icpc() => {}
             _ => refuse!(
-                "only a checker or the ICPC rules take arguments for single cases; remove those of {}",
+                "{} has its own arguments, but only a checker or the ICPC rules take arguments for single cases; use one of \
+                 those",
                 case.name
             ),
         }

@@ -169,7 +169,7 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
     let keeps_bytes = options.keep_bytes.unwrap_or(draft.is_download);
     let included = included::read(tree, &draft, keeps_bytes, &mut spool, &mut warnings)?;
     if rules.judging.processes().is_some() {
-        included::pipe_arguments::check(tree, &draft.included)?;
+        included::pipe_arguments::check(tree, &draft, &mut warnings)?;
     }
     let data = flat_zip::write(tree, &draft.cases, keeps_bytes, bounds, &mut spool, &mut warnings)?;
     warnings.extend(judging::warning_of_decimals(tree, &draft, &rules.judging));

@@ -38,7 +38,7 @@ impl Support {
         let room = of_problem::source_room(definition);
         if !self.has_jobs() && room < SOURCE_ROOM_MIN {
             return Err(invalid(format!(
-                "its {} cases leave only {room} bytes of a request for the source; merge or remove cases",
+                "its {} cases leave only {room} bytes of a request for the source; merge cases, or use `judge-relay judger`",
                 definition.cases.len()
             )));
         }
@@ -59,13 +59,17 @@ impl Support {
             Feature::Scores => "drop the points with the option points=none",
             Feature::CheckerPoints => "use a checker that gives no points",
             Feature::Languages => "allow any language with the option languages=all",
-            Feature::Cms => "take the files as plain pairs with the option layout=pairs",
             Feature::Graders => "give flat groups with the option points",
-            Feature::CaseArguments => "give the same arguments to all cases with the option arguments",
-            Feature::IncludedFiles | Feature::Jars | Feature::Managers | Feature::Passes => "leave this problem out",
-            Feature::Jobs | Feature::FurtherFiles | Feature::NamedFiles => {
-                "remove the names of files from the settings"
-            }
+            // Without one of these, the problem would give other verdicts.
+            Feature::CaseArguments
+            | Feature::Cms
+            | Feature::FurtherFiles
+            | Feature::IncludedFiles
+            | Feature::Jars
+            | Feature::Jobs
+            | Feature::Managers
+            | Feature::NamedFiles
+            | Feature::Passes => "leave this problem out",
         };
         if judge.has(Feature::Jobs) {
             return Err(invalid(format!(

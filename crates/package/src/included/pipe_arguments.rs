@@ -1,42 +1,33 @@
-//! Rejects a communication task whose driver expects the paths of its pipes as arguments (CMS's `fifo_io`).
+//! Finds the drivers of a communication task that expect the paths of their pipes as arguments (CMS's `fifo_io`).
 //!
-//! Our processes get their pipes as standard streams. Such a driver would exit immediately, and every submission would
-//! score zero. A task's settings often don't say which kind of driver it has, so we look at the source.
+//! Our processes get their pipes as standard streams, so with such a driver every submission would score zero. The
+//! source can't prove that, because some drivers work both ways. If the settings say `std_io`, we only warn.
 
 use judge_relay_judging::problem::included::BYTES_MAX;
 use judge_relay_judging::tokenizer;
 
-use super::ByLanguage;
+use crate::draft::Draft;
 use crate::tree::Tree;
 use crate::{Error, refuse, some_of};
 
-const STANDARD_INPUT: [&[&str]; 9] = [
-    &["STDIN_FILENO"],
-    &["System", ".", "in"],
-    &["cin"],
-    &["fdopen", "(", "0"],
-    &["getchar"],
-    &["input", "("],
-    &["read", "(", "0"],
-    &["scanf"],
-    &["stdin"],
-];
-/// These functions replace a standard stream with a file.
-const REDIRECTIONS: [&str; 3] = ["dup2", "freopen", "setIn"];
-
-pub fn check(tree: &Tree, included: &ByLanguage) -> Result<(), Error> {
-    for (language, one) in included {
+pub fn check(tree: &Tree, draft: &Draft, warnings: &mut Vec<String>) -> Result<(), Error> {
+    for (language, one) in &draft.included {
         let paths = || one.files.values().map(String::as_str).filter(|path| super::is_code(path));
         let texts = paths().map(|path| tree.text(path, BYTES_MAX as usize)).collect::<Result<Vec<_>, _>>()?;
-        let text = texts.join("\n");
-        let code = tokenizer::code(language, &text);
-        if reads_second_argument(language, &code) && !can_use_standard_input(&code) {
+        if !reads_second_argument(language, &tokenizer::code(language, &texts.join("\n"))) {
+            continue;
+        }
+        let driver = some_of(paths());
+        if draft.is_user_io_unstated {
             refuse!(
-                "the driver in {} takes its pipes as arguments (fifo_io), so even correct programs would score zero; \
-                 change it to use standard input and output",
-                some_of(paths())
+                "the driver in {driver} takes its pipes as arguments (fifo_io), but it has to use standard input and \
+                 output. If it also works without those arguments, add \"user_io\": \"std_io\" to problem.json"
             );
         }
+        warnings.push(format!(
+            "the driver in {driver} can read a second argument, which it never gets. If it needs its pipes as \
+             arguments (fifo_io), even correct programs will score zero, so verify a model solution"
+        ));
     }
     Ok(())
 }
@@ -49,7 +40,7 @@ fn reads_second_argument(language: &str, code: &[&str]) -> bool {
         _ => "2",
     };
     let names = [name_of_arguments(code).unwrap_or("argv"), "argv"];
-    names.into_iter().any(|name| contains(code, &[name, "[", index, "]"]))
+    names.into_iter().any(|name| code.windows(4).any(|window| window == [name, "[", index, "]"]))
 }
 
 /// The last parameter of `main`.
@@ -57,19 +48,4 @@ fn name_of_arguments<'a>(code: &[&'a str]) -> Option<&'a str> {
     let start = code.windows(2).position(|pair| pair == ["main", "("])? + 2;
     let parameters = code[start..].iter().copied().take_while(|token| *token != ")");
     parameters.filter(|token| token.starts_with(tokenizer::is_in_word)).last()
-}
-
-/// Some drivers work both ways, and use the pipes only if they get the arguments.
-fn can_use_standard_input(code: &[&str]) -> bool {
-    if code.iter().any(|token| REDIRECTIONS.contains(token)) {
-        let has_enough_arguments = |tokens: &[&str]| {
-            matches!(tokens, ["if", "(", "argc", ">" | "=", ..] | ["if", "(", _, ".", "length", ">" | "="])
-        };
-        return code.windows(6).any(has_enough_arguments);
-    }
-    STANDARD_INPUT.iter().any(|tokens| contains(code, tokens))
-}
-
-fn contains(code: &[&str], tokens: &[&str]) -> bool {
-    code.windows(tokens.len()).any(|window| window == tokens)
 }

@@ -94,6 +94,7 @@ pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
         time: limit("time_ms, once converted,", f64::from(limits.time_ms) / 1e3).filter(|_| !is_guess),
         time_rule: details.time_rule,
         is_icpc_2025: details.is_icpc_2025,
+        is_user_io_unstated: false,
         time_factors: Some(definition.time_percent.iter().map(factor).collect()),
         memory: limit("memory_mib", limits.memory_mib.into()),
         output: limit("output_mib", limits.output_mib.into()),

@@ -69,10 +69,8 @@ fn read_package_or_pairs(all: &Tree, layout: Layout, context: Context<'_>) -> Re
         Ok((package, origin)) if context.destination.features.missing_for(&package.definition).is_some() => {
             as_pairs("judge lacks its rules").or(Ok((package, origin)))
         }
-        // Comparing outputs can't stand in for a manager.
-        Err(refusal) if layout == Layout::Ioi && ioi::has_manager(all) && !context.options.states_judging() => {
-            Err(refusal)
-        }
+        // Comparing outputs can't stand in for a checker, a driver or a manager.
+        Err(refusal) if layout == Layout::Ioi && !context.options.states_judging() => Err(refusal),
         Err(Error::Refused(why)) => as_pairs(&format!("package would be refused ({why})")).or(Err(Error::Refused(why))),
         other => other,
     }

@@ -55,6 +55,7 @@ fn with_build_script(commands: &str) -> String {
 fn a_script_that_only_compiles_gives_its_macros() {
     for (commands, macros) in [
         ("g++ -O2 -Wall -D_FORTIFY_SOURCE=2 -Wl,-z,now v.cc -o run", ""),
+        ("cd \"$(dirname \"$0\")\"\ng++-12 -march=native -s -I . -I. v.cc -o run\nexit 0", ""),
         ("g++ -Wall -DDOMJUDGE -O2 v.cc -std=gnu++20 -o run", "#define DOMJUDGE 1\n"),
         ("set -e\r\nexec /usr/bin/c++ -o ./run \\\r\n  -D EPS=1e-9 -UNDEBUG *.cc", "#define EPS 1e-9\n#undef NDEBUG\n"),
         ("g++ -DNAME='\"a b\"' v.cc -o run\nchmod +x run", "#define NAME \"a b\"\n"),
@@ -73,6 +74,8 @@ fn any_other_script_is_rejected() {
         ("g++ -funsigned-char v.cc -o run", "can't pass -funsigned-char"),
         ("g++ -Wp,-DDOMJUDGE v.cc -o run", "can't pass -Wp,"),
         ("g++ -DLIMIT=$LIMIT v.cc -o run", "isn't a single"),
+        ("g++ -I ../other v.cc -o run", "can't pass -I"),
+        ("cd ../other\ng++ v.cc -o run", "isn't a single"),
         ("g++ v.cc -o other", "isn't a single"),
         ("sed -i s/1/2/ v.cc\ng++ v.cc -o run", "isn't a single"),
         ("g++ v.cc -o run\n@output_validators/p/run", "Simply removing it can let wrong programs pass"),

@@ -72,29 +72,42 @@ fn a_manager_with_a_checker_is_rejected() {
 fn a_driver_must_not_need_its_pipes_as_arguments() {
     let in_cpp = |body: &str| format!("@FOLDER/cpp/DRIVER.cpp\nint main(int argc, char **av) {{ {body} }}\n");
     let java = "@FOLDER/java/DRIVER.java\nclass DRIVER { public static void main(String[] a) { use(a[0], a[1]); } }\n";
-    for (driver, is_rejected) in [
-        (in_cpp("in = fopen(av[1], \"r\"); out = fopen(av[2], \"a\");"), true),
-        (in_cpp("if (argc != 3) return 1; freopen(av[1], \"r\", stdin); freopen(av[2], \"a\", stdout);"), true),
+    let states_std_io = |files: &str| files.replace("\"time_limit\":", "\"user_io\": \"std_io\", \"time_limit\":");
+    for (driver, reads_pipes) in [
+        (in_cpp("cin.tie(0); ifstream in(av[1]); ofstream out(av[2]);"), true),
+        (in_cpp("if (argc >= 3) { freopen(av[1], \"r\", stdin); freopen(av[2], \"a\", stdout); }"), true),
         (java.to_owned(), true),
         (in_cpp("int index = atoi(av[1]); // av[2] is gone\n"), false),
-        (in_cpp("in = argc < 3 ? stdin : fopen(av[1], \"r\"); out = argc < 3 ? stdout : fopen(av[2], \"a\");"), false),
-        (in_cpp("if (argc >= 3) { freopen(av[1], \"r\", stdin); freopen(av[2], \"a\", stdout); }"), false),
     ] {
         let flat = driver.replace("/cpp/", "/").replace("/java/", "/");
-        for files in [
-            authors_communication().replace("cpp/grader.cpp", "unused") + &driver.replace("FOLDER", "grader"),
-            communication("\"{}\"").replace("grader.cpp", "unused") + &flat.replace("FOLDER", "graders"),
-            italian_communication().replace("stub.", "unused.")
-                + &flat.replace("FOLDER", "sol").replace("DRIVER", "stub"),
-        ] {
-            let files = files.replace("DRIVER", "grader");
-            if is_rejected {
-                assert_refused(&files, json!({}), "takes its pipes as arguments");
+        let authors = authors_communication().replace("cpp/grader.cpp", "unused")
+            + &driver.replace("FOLDER", "grader").replace("DRIVER", "grader");
+        let published = |parameters| {
+            communication(parameters).replace("grader.cpp", "unused")
+                + &flat.replace("FOLDER", "graders").replace("DRIVER", "grader")
+        };
+        let italian = italian_communication().replace("stub.", "unused.")
+            + &flat.replace("FOLDER", "sol").replace("DRIVER", "stub");
+        let unstated = [authors, published("\"{}\"")];
+        for files in &unstated {
+            if reads_pipes {
+                assert_refused(files, json!({}), "takes its pipes as arguments");
             } else {
-                read(&files);
+                read(files);
             }
         }
+        let stated = unstated.iter().map(|files| states_std_io(files));
+        for files in stated.chain([published(r#"[1, "stub", "std_io"]"#), italian]) {
+            assert_eq!(read(&files).warnings.concat().contains("a second argument"), reads_pipes, "{files}");
+        }
     }
+}
+
+#[test]
+fn a_time_limit_does_not_turn_a_rejected_task_into_pairs() {
+    let files = AUTHORS.replace("cpp/grader.cpp", "cpp/notes");
+    assert_refused(&files, json!({"time_limit_ms": 1000}), "grader/cpp/grader.cpp, is missing");
+    assert_warns(&read_with(&files, json!({"time_limit_ms": 1000, "comparison": "icpc"})), "read as plain pairs");
 }
 
 #[test]

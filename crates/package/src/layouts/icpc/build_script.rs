@@ -5,11 +5,23 @@ use crate::programs;
 
 const COMPILERS: [&str; 6] = ["c++", "cc", "clang", "clang++", "g++", "gcc"];
 /// Commands that don't affect the program.
-const HARMLESS_COMMANDS: [&str; 2] = ["chmod", "set"];
+const HARMLESS_COMMANDS: [&str; 3] = ["chmod", "exit", "set"];
+/// Ways to enter the script's own folder, without their quotes.
+const TO_OWN_FOLDER: [&str; 3] = ["cd $(dirname $0)", "cd ${0%/*}", "cd `dirname $0`"];
 /// Flags that don't change what a correct program does, as whole words and as prefixes.
-const HARMLESS_FLAGS: [&str; 7] = ["-I.", "-g", "-lm", "-pie", "-pipe", "-pthread", "-w"];
-const HARMLESS_PREFIXES: [&str; 8] =
-    ["-D_FORTIFY_SOURCE", "-O", "-W", "-fPIE", "-fstack-protector", "-pedantic", "-static", "-std="];
+const HARMLESS_FLAGS: [&str; 7] = ["-g", "-lm", "-pie", "-pipe", "-pthread", "-s", "-w"];
+const HARMLESS_PREFIXES: [&str; 10] = [
+    "-D_FORTIFY_SOURCE",
+    "-O",
+    "-W",
+    "-fPIE",
+    "-fstack-protector",
+    "-march=",
+    "-mtune=",
+    "-pedantic",
+    "-static",
+    "-std=",
+];
 /// With these characters, a shell does more than split a line into words.
 const SHELL_SYNTAX: [char; 7] = ['$', '`', ';', '&', '|', '<', '>'];
 
@@ -25,8 +37,7 @@ pub enum UnsupportedScript {
 pub fn macros(script: &str) -> Result<String, UnsupportedScript> {
     let words = only_command(script).ok_or(UnsupportedScript::NotOneCompilation)?;
     let mut words = words.iter().map(String::as_str).skip_while(|word| *word == "exec");
-    let compiler = words.next().and_then(|path| path.rsplit('/').next());
-    if !compiler.is_some_and(|name| COMPILERS.contains(&name)) {
+    if !words.next().is_some_and(is_compiler) {
         return Err(UnsupportedScript::NotOneCompilation);
     }
     let mut macros = String::new();
@@ -40,6 +51,7 @@ pub fn macros(script: &str) -> Result<String, UnsupportedScript> {
         let value = if attached.is_empty() { words.next().ok_or_else(unsupported)? } else { attached };
         match flag {
             "-o" => output = Some(value),
+            "-I" if matches!(value, "." | "./") => {}
             "-D" => {
                 let (name, replacement) = value.split_once('=').unwrap_or((value, "1"));
                 macros += &format!("#define {name} {replacement}\n");
@@ -55,13 +67,22 @@ pub fn macros(script: &str) -> Result<String, UnsupportedScript> {
 fn only_command(script: &str) -> Option<Vec<String>> {
     let script = script.replace("\\\n", "");
     let mut commands = Vec::new();
-    for line in script.lines().filter(|line| !line.trim_start().starts_with('#')) {
+    for line in script.lines().map(str::trim) {
+        if line.starts_with('#') || TO_OWN_FOLDER.contains(&line.replace('"', "").as_str()) {
+            continue;
+        }
         let words = shlex::split(line).filter(|_| !line.contains(SHELL_SYNTAX))?;
         if words.first().is_some_and(|name| !HARMLESS_COMMANDS.contains(&name.as_str())) {
             commands.push(words);
         }
     }
     commands.pop().filter(|_| commands.is_empty())
+}
+
+/// The name can end in a version, as in `g++-12`.
+fn is_compiler(path: &str) -> bool {
+    let name = path.rsplit('/').next().unwrap_or(path);
+    COMPILERS.contains(&name.trim_end_matches(|character| matches!(character, '0'..='9' | '.' | '-')))
 }
 
 fn is_harmless(word: &str) -> bool {

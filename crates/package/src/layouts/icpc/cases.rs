@@ -166,7 +166,7 @@ fn read_settings(
     }
     for key in SCORING_KEYS {
         if settings.fields.remove(key).is_some_and(|value| !value.is_off()) && !is_scored {
-            refuse!("{path}: {key} asks for scoring; add `type: scoring` to problem.yaml, or remove the key");
+            refuse!("{path}: {key} asks for scoring; add `type: scoring` to problem.yaml");
         }
     }
     settings.fields.retain(|key, _| !is_scored || key != "scoring");

@@ -80,7 +80,8 @@ pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) ->
             "{SETTINGS} has parameters for CMS, which we only read from an export; upload what `tps export` writes"
         );
     }
-    let mut draft = Draft { way: way(tree, &settings)?, ..Draft::default() };
+    let mut draft =
+        Draft { way: way(tree, &settings)?, is_user_io_unstated: settings.user_io.is_none(), ..Draft::default() };
     let subtasks = subtasks(tree)?;
     if settings.has_grader != Some(false) {
         let stem = settings.grader_name.as_deref().unwrap_or("grader");

@@ -54,10 +54,6 @@ pub fn is_marker(tree: &Tree, name: &str, path: &str) -> bool {
     name == SETTINGS && (tree.head(path).contains("\"task_type\"") || authors::is_in(tree, split_folder(path).0))
 }
 
-pub fn has_manager(tree: &Tree) -> bool {
-    tree.below("").any(|path| stem_of(path) == "manager" && programs::is_source(path))
-}
-
 pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) -> Result<Draft, Error> {
     tree.check_links(|path| {
         ["checker", "grader", "graders", "subtasks", "tests"].contains(&path.split('/').next().unwrap_or(path))

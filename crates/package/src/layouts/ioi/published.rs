@@ -23,6 +23,8 @@ struct Settings {
     memory_limit: Option<f64>,
     #[serde(default)]
     task_type_params: Value,
+    /// As in the authors' layout. It applies if the parameters leave this out.
+    user_io: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -60,7 +62,7 @@ pub fn read(tree: &Tree, task_type: &str, options: &UploadOptions, warnings: &mu
     let parameters = Parameters { task_type, values };
     let mut draft = match task_type {
         "Batch" | "BatchAndOutput" => batch(tree, &parameters)?,
-        "Communication" => communication(tree, &parameters)?,
+        "Communication" => communication(tree, &parameters, settings.user_io.as_deref())?,
         other => return Err(super::unsupported_type(other)),
     };
     let submission_name = options.submission_name.as_deref().or(settings.code.as_deref());
@@ -86,7 +88,7 @@ fn batch(tree: &Tree, parameters: &Parameters<'_>) -> Result<Draft, Error> {
     Ok(Draft { way, named_files, ..Draft::default() })
 }
 
-fn communication(tree: &Tree, parameters: &Parameters<'_>) -> Result<Draft, Error> {
+fn communication(tree: &Tree, parameters: &Parameters<'_>, user_io: Option<&str>) -> Result<Draft, Error> {
     if let Some(checker) = super::checker(tree) {
         return Err(cms::checker_beside_manager(&checker.source.path));
     }
@@ -94,8 +96,9 @@ fn communication(tree: &Tree, parameters: &Parameters<'_>) -> Result<Draft, Erro
     let Some(processes) = stated.map_or(Some(1), |number| number.as_u64()?.try_into().ok()) else {
         refuse!("{SETTINGS}: the number of processes in task_type_params must be a whole number")
     };
-    let way = super::manager(tree, "graders/", processes, parameters.text("user_io", "/2"))?;
-    Ok(Draft { way, ..Draft::default() })
+    let user_io = parameters.text("user_io", "/2").or(user_io);
+    let way = super::manager(tree, "graders/", processes, user_io)?;
+    Ok(Draft { way, is_user_io_unstated: user_io.is_none(), ..Draft::default() })
 }
 
 fn subtasks(tree: &Tree) -> Result<Vec<Subtask>, Error> {
