@@ -12,26 +12,27 @@ main.addEventListener("change", async ({ target }) => {
   const fitting = options.filter((option) => option.dataset.extensions?.split(" ").includes(extension));
   if (fitting.length && !fitting.some((option) => option.selected)) fitting[0].selected = true;
   const [source] = all(target.form, "textarea", "[name=source]");
-  source.value = await sourceText(file);
+  const text = await sourceText(file);
+  source.value = text ?? (await file.text());
   source.dispatchEvent(new Event("input", { bubbles: true }));
+  if (text === null) await ask(file.name, [make("p", {}, target.dataset.notDecoded ?? "")]);
 });
 
 /**
- * Reads a file as UTF-8, or else in the encoding that a Python or Ruby comment declares.
+ * Reads a file as UTF-8, or else in the encoding that a Python or Ruby comment declares. Returns null if neither works.
  * @param {File} file
  */
 async function sourceText(file) {
-  const text = await file.text();
-  const name = /^(?:.*\r?\n)?[ \t]*#.*?coding[:=][ \t]*([-\w]+)/.exec(text)?.[1];
-  if (!name || !text.includes("\uFFFD")) return text;
-  for (const label of [name, name.replaceAll("_", "-"), name.replace(/[-_]/g, ""), name.replace(/^cp936$/i, "gbk")]) {
+  const name = /^(?:.*\r?\n)?[ \t]*#.*?coding[:=][ \t]*([-\w]+)/.exec(await file.text())?.[1] ?? "";
+  const spellings = [name, name.replaceAll("_", "-"), name.replace(/[-_]/g, ""), name.replace(/^cp936$/i, "gbk")];
+  for (const label of ["utf-8", ...spellings]) {
     try {
       return new TextDecoder(label, { fatal: true }).decode(await file.arrayBuffer());
     } catch {
       // The browser doesn't know this spelling, or the file isn't in that encoding.
     }
   }
-  return text;
+  return null;
 }
 
 /**

@@ -10,6 +10,8 @@ labels! {
     ExcerptOfReceived "Received" "实际输出"
     MessageOfChecker "Message of the checker" "检查器的消息"
     TeamMessage "Message for the submitter" "给提交者的消息"
+    SourceNotDecoded "Some characters in this file couldn't be read. Save it as UTF-8 and choose it again."
+        "无法读取该文件中的某些字符。请将它另存为 UTF-8 后重新选择。"
     ExcerptOfErrors "Error output" "错误输出"
     ExcerptIsEmpty "empty" "空"
     OnlyItsBeginning "only its beginning" "仅显示开头"

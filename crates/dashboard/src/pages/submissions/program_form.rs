@@ -44,7 +44,10 @@ fn short_form(context: &PageContext, fields: &Markup, languages: &[Language]) ->
                     label { span { (context.label(label)) } input name=(name) maxlength="128"; }
                 }
                 label { span { (context.label(L::ProgramLanguage)) } (language_field(languages)) }
-                label { span { (context.label(L::SourceFile)) } input type="file" data-source-file; }
+                label {
+                    span { (context.label(L::SourceFile)) }
+                    input type="file" data-source-file data-not-decoded=(context.label(L::SourceNotDecoded));
+                }
             }
             label {
                 span { (context.label(L::SourceCode)) }
