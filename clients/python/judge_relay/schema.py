@@ -290,6 +290,7 @@ ProblemChangeSubject: TypeAlias = Literal[
     "input",
     "answer",
     "sample",
+    "icpc_format",
     "solution",
     "skipped_solution",
 ]
@@ -404,6 +405,7 @@ class ReportedCase(TypedDict):
     memory: NotRequired[float | None]
     name: NotRequired[str]
     teamMessage: NotRequired[str]
+    teamMessagePublic: NotRequired[bool]
     time: NotRequired[float | None]
     verdict: str
     wallTime: NotRequired[int]

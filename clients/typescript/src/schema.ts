@@ -632,7 +632,7 @@ export interface components {
         /** @enum {string} */
         ProblemChangeKind: "added" | "removed" | "changed";
         /** @enum {string} */
-        ProblemChangeSubject: "name" | "time_limit_ms" | "time_limit_guessed" | "time_rule" | "time_factor" | "memory_limit_mib" | "output_limit_mib" | "policy" | "comparison" | "checker" | "interactor" | "interactor_file" | "manager" | "passes" | "case_arguments" | "grader" | "input_file" | "output_file" | "online_judge" | "eval" | "languages" | "included_file" | "submission_name" | "driver" | "include_in_runs" | "full_feedback" | "checker_points" | "open" | "group_points" | "group_rule" | "group_cases" | "group_requires" | "group_order" | "case_order" | "test_data" | "case" | "input" | "answer" | "sample" | "solution" | "skipped_solution";
+        ProblemChangeSubject: "name" | "time_limit_ms" | "time_limit_guessed" | "time_rule" | "time_factor" | "memory_limit_mib" | "output_limit_mib" | "policy" | "comparison" | "checker" | "interactor" | "interactor_file" | "manager" | "passes" | "case_arguments" | "grader" | "input_file" | "output_file" | "online_judge" | "eval" | "languages" | "included_file" | "submission_name" | "driver" | "include_in_runs" | "full_feedback" | "checker_points" | "open" | "group_points" | "group_rule" | "group_cases" | "group_requires" | "group_order" | "case_order" | "test_data" | "case" | "input" | "answer" | "sample" | "icpc_format" | "solution" | "skipped_solution";
         ProblemDetails: {
             detail: string;
             oldest_cursor?: string | null;
@@ -828,6 +828,7 @@ export interface components {
             memory?: number | null;
             name?: string;
             teamMessage?: string;
+            teamMessagePublic?: boolean;
             /** Format: double */
             time?: number | null;
             verdict: string;

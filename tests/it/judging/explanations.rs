@@ -191,12 +191,13 @@ async fn team_messages(site: &TestApp<Processes>) {
     let id = judge_echo(site, "print(input())").await;
     let secret = format!("You printed {SECRET}");
     for (token, expected) in [
-        ("operator", json!(["You printed hello", secret])),
-        ("client", json!(["You printed hello", null])),
-        ("viewer", json!([null, null])),
+        ("operator", json!([["You printed hello", true], [secret, false]])),
+        ("client", json!([["You printed hello", true], [null, null]])),
+        ("viewer", json!([[null, null], [null, null]])),
     ] {
         let cases = site.read(&format!("/v1/submissions/{id}"), token).await["cases"].take();
-        assert_eq!(json!([cases[0]["teamMessage"], cases[1]["teamMessage"]]), expected, "{token}");
+        let messages = [0, 1].map(|index| [&cases[index]["teamMessage"], &cases[index]["teamMessagePublic"]]);
+        assert_eq!(json!(messages), expected, "{token}");
     }
     for path in reads_of(&id) {
         assert!(!site.visit(&path, "client").await.text.contains(&secret), "{path}");

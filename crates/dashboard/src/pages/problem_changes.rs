@@ -41,6 +41,7 @@ const fn subject_label(subject: Subject) -> L {
         Subject::TimeLimit => L::ProblemTimeLimit,
         Subject::TimeLimitGuessed => L::ProblemTimeIsGuess,
         Subject::TimeRule => L::ProblemTimeRule,
+        Subject::IcpcFormat => L::ProblemIcpcFormat,
         Subject::TimeFactor => L::ProblemTimeFactors,
         Subject::MemoryLimit => L::ProblemMemoryLimit,
         Subject::OutputLimit => L::ProblemOutputLimit,

@@ -114,6 +114,7 @@ labels! {
     PartChanged "changed" "修改"
     ProblemTimeIsGuess "The time limit is a guess" "时间限制为估计值"
     ProblemTimeRule "Rule that derives the time limit" "推算时间限制的规则"
+    ProblemIcpcFormat "ICPC package format" "ICPC 题目包格式"
     ProblemEval "Macro EVAL" "宏 EVAL"
     ProblemLanguages "Languages" "允许的语言"
     ProblemIncludedFiles "Included files" "附带文件"

@@ -54,6 +54,7 @@ named_enum! {
         Input = "input",
         Answer = "answer",
         Sample = "sample",
+        IcpcFormat = "icpc_format",
         Solution = "solution",
         SkippedSolution = "skipped_solution",
     }
@@ -178,8 +179,8 @@ impl Facts {
             time_rule,
             include_in_runs,
             has_full_feedback,
+            is_icpc_2025,
             has_samples_first: _,
-            is_icpc_2025: _,
             jury_files: _,
             samples: _,
             shown_answers: _,
@@ -216,6 +217,9 @@ impl Facts {
         }
         if let Some(rule) = time_rule {
             facts.value(Subject::TimeRule, format!("{} %, {} ms", rule.percent, rule.resolution_ms));
+        }
+        if *is_icpc_2025 {
+            facts.value(Subject::IcpcFormat, "2025-09");
         }
         for (language, percent) in time_percent {
             facts.add(Subject::TimeFactor, Some(language), f64::from(*percent) / 100.0, ());

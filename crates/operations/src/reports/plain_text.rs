@@ -80,7 +80,7 @@ fn cases(cases: &[ReportedCase], table: Table) -> String {
 fn team_message(number: usize, case: &ReportedCase) -> Option<String> {
     let text = case.team_message.clone()?;
     let name = case.name.clone().unwrap_or_else(|| number.to_string());
-    let remark = if case.is_team_message_secret { ", hidden from contestants" } else { "" };
+    let remark = if case.is_team_message_secret() { ", hidden from contestants" } else { "" };
     let message = excerpt("message for the submitter", "beginning", &Excerpt { text, truncated: false });
     Some(format!("case {}{remark}\n{message}", visible::line(&name)))
 }

@@ -50,7 +50,7 @@ pub struct Version {
 
 impl Version {
     /// Whether a version with this content would change nothing. It does not matter which options led to it,
-    /// how the checker's file was named, or which version of the ICPC format the package has.
+    /// or how the checker's file was named.
     pub fn has_content(&self, definition: &Definition, details: &Details) -> bool {
         let own = &self.details;
         let is_named = details.options.as_ref().is_some_and(|options| options.contains_key("name"));
@@ -58,12 +58,7 @@ impl Version {
             // The upload of this version knew none of the other details.
             None => own.samples == details.samples && own.is_open == details.is_open && !is_named,
             Some(_) => {
-                *own == Details {
-                    options: own.options.clone(),
-                    jury_files: own.jury_files.clone(),
-                    is_icpc_2025: own.is_icpc_2025,
-                    ..details.clone()
-                }
+                *own == Details { options: own.options.clone(), jury_files: own.jury_files.clone(), ..details.clone() }
             }
         };
         has_details && self.definition == *definition

@@ -81,6 +81,7 @@ async fn limits_points_and_warnings() {
             &a_second_pass_must_be_reached,
             &the_worst_case_decides_in_legacy_packages,
             &a_manager_talks_to_two_processes,
+            &a_manager_that_reads_to_the_end_is_named,
         ],
     )
     .await;
@@ -277,8 +278,10 @@ async fn the_worst_case_decides_in_legacy_packages(service: &TestApp<Processes>)
         ("legacy", json!([[crash, true], [timeout, true], [crash, false]])),
         ("2025-09", json!([[first, false], [first, false], [first, true]])),
     ] {
-        let files = format!("{files}@problem.yaml\nproblem_format_version: {format}\n");
-        let report = verification(service, format, &files, 1000).await;
+        // The format is the only difference, and it's enough for a new version.
+        let limits = "limits: {memory: 256, time_multipliers: {ac_to_time_limit: 5}}";
+        let files = format!("{files}@problem.yaml\nproblem_format_version: {format}\n{limits}\n");
+        let report = verification(service, "worst-case", &files, 1000).await;
         let solutions = report["solutions"].as_array().unwrap().iter();
         let outcomes: Value =
             solutions.map(|one| json!([[one["verdict"], one["failing_case"]], one["agrees"]])).collect();
@@ -292,6 +295,16 @@ async fn a_manager_talks_to_two_processes(service: &TestApp<Processes>) {
                  @submissions/accepted/a.py\nprint(1)\n\
                  @submissions/partially_accepted/b.py\nimport sys\nprint(sys.argv[1])\n";
     assert_eq!(verified(service, "managed", files).await, json!([[["accepted", 100.0], ["wrong_answer", 50.0]], []]));
+}
+
+/// Its crash looks like a reaction to a missing reply, so the solution gets the blame.
+async fn a_manager_that_reads_to_the_end_is_named(service: &TestApp<Processes>) {
+    let files = "@task.yaml\nname: crash\nn_input: 1\n@input/input0.txt\n\
+                 @check/manager.py\nimport sys\nopen(sys.argv[1]).read()\nexit(1)\n\
+                 @submissions/accepted/a.py\nprint(1)\n";
+    let report = verification(service, "to-the-end", files, 9000).await;
+    assert_eq!(report["passed"], false, "{report:#}");
+    assert!(report["solutions"][0].to_string().contains("the manager then failed"), "{report:#}");
 }
 
 /// A service that has the status of its judger.

@@ -81,7 +81,7 @@ pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Op
 fn team_message(context: &PageContext, case: &ReportedCase) -> Markup {
     html! { @if let Some(text) = &case.team_message {
         (verbatim(text))
-        @if case.is_team_message_secret { small.below { (context.label(L::SecretCase)) } }
+        @if case.is_team_message_secret() { small.below { (context.label(L::SecretCase)) } }
     } }
 }
 

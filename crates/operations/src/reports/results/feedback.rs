@@ -77,7 +77,7 @@ fn secret_case(index: usize, verdict: &'static str) -> ReportedCase {
         limit: None,
         extra_message: None,
         team_message: None,
-        is_team_message_secret: false,
+        team_message_public: None,
     }
 }
 

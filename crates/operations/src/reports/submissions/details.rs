@@ -51,8 +51,8 @@ impl Details {
     /// Removes what only operators may see.
     pub fn remove_secrets(&mut self) {
         self.explanations.retain(|explanation| explanation.public);
-        for case in self.cases.iter_mut().filter(|case| case.is_team_message_secret) {
-            case.team_message = None;
+        for case in self.cases.iter_mut().filter(|case| case.is_team_message_secret()) {
+            case.remove_team_message();
         }
         self.sandbox = None;
         self.checker_failure = None;
@@ -97,8 +97,10 @@ pub struct ReportedCase {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub team_message: Option<String>,
-    #[serde(skip)]
-    pub is_team_message_secret: bool,
+    /// Whether contestants may see `teamMessage`. It's present whenever that message is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub team_message_public: Option<bool>,
     /// Its name. It is left out only if heng-controller or an older judger has judged the long form.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -119,7 +121,16 @@ pub struct ReportedCase {
 impl ReportedCase {
     pub fn remove_messages(&mut self) {
         self.extra_message = None;
+        self.remove_team_message();
+    }
+
+    pub fn is_team_message_secret(&self) -> bool {
+        self.team_message_public == Some(false)
+    }
+
+    fn remove_team_message(&mut self) {
         self.team_message = None;
+        self.team_message_public = None;
     }
 }
 
@@ -131,7 +142,7 @@ fn reported_cases(report: &Value) -> Vec<ReportedCase> {
         memory: case["memory"].as_number().cloned(),
         extra_message: text(&case["extraMessage"]),
         team_message: None,
-        is_team_message_secret: false,
+        team_message_public: None,
         name: text(&report["case_names"][index]).or_else(|| text(&case["name"])),
         verdict: case_result(case["kind"].as_str().unwrap_or_default()),
         wall_time: case["wallTime"].as_u64(),
@@ -143,7 +154,7 @@ fn reported_cases(report: &Value) -> Vec<ReportedCase> {
     for message in team_messages.filter_map(|one| TeamMessage::deserialize(one).ok()) {
         if let Some(case) = message.case.checked_sub(1).and_then(|index| cases.get_mut(index)) {
             case.team_message = Some(message.text);
-            case.is_team_message_secret = !message.public;
+            case.team_message_public = Some(message.public);
         }
     }
     cases
