@@ -180,17 +180,17 @@ async fn send(client: &HttpClient, url: &Url, known: Option<&Validator>) -> anyh
 }
 
 async fn save(settings: &Settings, mut body: Incoming, source: Source<'_>) -> anyhow::Result<Content> {
-    let (announced, limit) = (body.size_hint().lower(), settings.options.download_bytes);
+    let announced = body.size_hint().exact();
+    let limit = settings.options.download_bytes;
     let mut file = ContentWriter::new(settings.folder.path())?;
     let Rules { turn, silence_limit, crawl_limit, .. } = source.rules;
     let mut pace = None;
     loop {
-        ensure!(
-            file.size.max(announced) <= limit,
-            "it has more than {limit} bytes; raise the judger's --download-bytes"
-        );
-        if let Some(turn) = turn.filter(|_| file.size.max(announced) > SMALL_DOWNLOAD_BYTES) {
-            turn.take()?;
+        let known_bytes = announced.unwrap_or(file.size);
+        ensure!(known_bytes <= limit, "it has more than {limit} bytes; raise the judger's --download-bytes");
+        if let Some(turn) = turn.filter(|_| known_bytes > SMALL_DOWNLOAD_BYTES) {
+            // A proxy may leave out the length, and then the file could have any size.
+            turn.take(announced.unwrap_or(limit))?;
         }
         let Some(frame) = unless_silent(silence_limit, body.frame()).await? else { return Ok(file.finish()) };
         let frame = frame.map_err(|_| TransferError::Cut)?;

@@ -2,6 +2,8 @@
 
 mod download;
 mod pace;
+#[cfg(test)]
+mod tests;
 mod turns;
 mod unavailable;
 mod zip;
@@ -16,12 +18,13 @@ use anyhow::{Context, anyhow, bail, ensure};
 pub use download::Furthest;
 use download::{Rules, Source, TransferError, Validator};
 use judge_relay_judging::job::File;
+use judge_relay_supervision::catch_item;
 pub use pace::CRAWL_LIMIT;
 use serde::Serialize;
 use serde_json::json;
 use tokio::time::{Instant, timeout};
-pub use turns::Turn;
-use turns::{NoTurn, Turns};
+use turns::SMALL_DOWNLOAD_BYTES;
+pub use turns::{NoTurn, Turn, Turns};
 pub use unavailable::{Cause, Failure, Setback, Unavailable, WantedFile};
 use url::{Origin, Url};
 pub use zip::{Archive, normalised};
@@ -51,10 +54,16 @@ pub struct TestData {
     settings: Arc<Settings>,
     cache: Cache<Download>,
     /// The files of uploaded problems that the cache or a job still holds, by their key in the cache.
-    held: RefCell<HashMap<String, Weak<Archive>>>,
-    pub turns: Turns,
+    held: RefCell<HashMap<String, HeldFiles>>,
+    pub turns: Rc<Turns>,
     /// For each server with a running download: the bytes that it has sent.
     received: RefCell<HashMap<Origin, Rc<Cell<u64>>>>,
+}
+
+struct HeldFiles {
+    files: Weak<Archive>,
+    /// Whether the metrics have already counted their next use, as the download for which that job waited.
+    is_use_counted: bool,
 }
 
 /// On whose behalf a file is read.
@@ -119,7 +128,7 @@ impl TestData {
             settings: Arc::clone(settings),
             cache: Cache::new(settings.options.cache_bytes),
             held: RefCell::default(),
-            turns: Turns::default(),
+            turns: Rc::default(),
             received: RefCell::default(),
         }
     }
@@ -151,31 +160,30 @@ impl TestData {
     pub async fn transfer(
         &self,
         wanted: &WantedFile,
-        turn: Option<&Turn>,
+        turn: &Turn,
         cause: Cause,
         span: Duration,
         furthest: &Cell<Furthest>,
     ) -> Result<Rc<Archive>, Setback> {
         let rules = Rules {
-            turn,
+            turn: Some(turn),
             silence_limit: span.clamp(SILENCE_LIMIT, SILENCE_LIMIT_MAX),
             crawl_limit: self.crawl_limit(if cause == Cause::Crawl { span * CRAWL_FACTOR } else { CRAWL_LIMIT }),
             verifies: matches!(cause, Cause::WrongBytes | Cause::Damage),
         };
         furthest.update(|furthest| Furthest { is_complete: false, ..furthest });
         let WantedFile { file, is_zip, reader, .. } = wanted;
-        self.through_cache(file, *is_zip, reader, rules, furthest).await.map_err(|error| {
-            match unavailable::failure(&error, rules.verifies) {
-                Some(failure) => Setback::Failed(failure),
-                None if error.is::<NoTurn>() => Setback::NoTurn,
-                None => Setback::Refused(error),
-            }
+        let caught = catch_item(self.through_cache(file, *is_zip, reader, rules, furthest)).await;
+        let result = caught.map_err(|panic| Setback::Refused(anyhow!("the judger {panic}")))?;
+        result.map_err(|error| match unavailable::failure(&error, rules.verifies) {
+            Some(failure) => Setback::Failed(failure),
+            None => error.downcast().map_or_else(Setback::Refused, Setback::NoTurn),
         })
     }
 
     /// Whether jobs can still find these files. They cannot after a fault of the disk.
     pub fn holds(&self, files: &Rc<Archive>) -> bool {
-        self.held.borrow().values().any(|held| held.as_ptr() == Rc::as_ptr(files))
+        self.held.borrow().values().any(|held| held.files.as_ptr() == Rc::as_ptr(files))
     }
 
     /// The error is an [`Unavailable`] if the job is not to blame.
@@ -185,9 +193,13 @@ impl TestData {
             return self.through_cache(file, is_zip, reader, OWN_URL, &furthest).await;
         };
         let key = Location::of(file, is_zip, reader)?.key;
-        if let Some(files) = self.held.borrow().get(&key).and_then(Weak::upgrade) {
+        if let Some(held) = self.held.borrow_mut().get_mut(&key)
+            && let Some(files) = held.files.upgrade()
+        {
             self.cache.note_use(&key);
-            Counter::Downloads.count("cached");
+            if !std::mem::take(&mut held.is_use_counted) {
+                Counter::Downloads.count("cached");
+            }
             return Ok(files);
         }
         let wanted = WantedFile { hash: sha256.clone(), file: file.clone(), is_zip, reader: reader.clone() };
@@ -238,8 +250,9 @@ impl TestData {
         let files = download.with_context(shown)?.files;
         if matches!(file, File::Uploaded { .. }) {
             let mut held = self.held.borrow_mut();
-            held.retain(|_, files| files.strong_count() > 0);
-            held.insert(key, Rc::downgrade(&files));
+            held.retain(|_, held| held.files.strong_count() > 0);
+            let is_for_waiting_job = rules.turn.is_some();
+            held.insert(key, HeldFiles { files: Rc::downgrade(&files), is_use_counted: is_for_waiting_job });
         }
         Ok(files)
     }
@@ -278,6 +291,10 @@ impl TestData {
             return Ok(("unchanged", cached.context("the server answers 304 to an unconditional request")?));
         };
         ensure!(hash.is_none_or(|hash| hash == content.hash), TransferError::WrongHash(content.hash.clone()));
+        // A small zip can still unpack to a large problem.
+        if let Some(turn) = source.rules.turn.filter(|_| is_zip && content.size <= SMALL_DOWNLOAD_BYTES) {
+            turn.take(zip::declared_bytes(&content.read().await?))?;
+        }
         source.furthest.update(|furthest| Furthest { is_complete: true, ..furthest });
         let hash = content.hash.clone();
         let files = match cached.filter(|cached| cached.hash == hash) {

@@ -5,6 +5,7 @@ use std::{fmt, io};
 use judge_relay_judging::job::File;
 use judge_relay_protocol::link::{FailedTry, Link, ServiceResponse};
 
+use super::NoTurn;
 use super::Reader;
 use super::download::TransferError;
 
@@ -26,7 +27,7 @@ pub struct Failure {
 /// Why a try without a slot has not brought its file.
 pub enum Setback {
     /// The file is large, and others have all turns.
-    NoTurn,
+    NoTurn(NoTurn),
     Failed(Failure),
     /// Waiting would not help the job whose URL was used.
     Refused(anyhow::Error),

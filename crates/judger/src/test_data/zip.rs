@@ -67,7 +67,7 @@ async fn on_thread<T: Send + 'static>(
 }
 
 /// The size of its files, as far as the zip tells it.
-fn declared_bytes(bytes: &[u8]) -> u64 {
+pub fn declared_bytes(bytes: &[u8]) -> u64 {
     let Ok(zip) = ZipArchive::from_slice(bytes) else { return 0 };
     let headers = zip.entries().take(ENTRIES_MAX).map_while(Result::ok);
     headers.map(|header| header.uncompressed_size_hint()).fold(0, u64::saturating_add)

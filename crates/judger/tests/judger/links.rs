@@ -2,16 +2,18 @@
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::time::Duration;
+use std::path::Path;
+use std::thread;
 
 use judge_relay_judger::stand_in::Impairment;
 use judge_relay_protocol::flow::deferral::{MISSING_HEADER, Missing, STUCK_MAX};
+use judge_relay_protocol::judger_status::JobState;
 use judge_relay_protocol::link::Link;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use crate::downloads::zip;
-use crate::harness::{GoJudge, JOBS, NO_ISOLATION, Rig, Sandbox, job_id, kinds_of, plain, until, with};
+use crate::harness::{GoJudge, JOBS, LIMIT, NO_ISOLATION, Rig, Sandbox, job_id, kinds_of, plain, until, with};
 use crate::web::{self, Message, answer};
 use crate::{sandboxes, typed};
 
@@ -113,51 +115,127 @@ fn a_fault_of_a_sandbox_costs_no_further_download() {
     assert_eq!(rig.web.requests("/data").len(), 1);
 }
 
-#[test]
-fn only_large_downloads_take_turns() {
-    const TURNS: usize = 8;
-    const LARGE: usize = (1 << 20) + 1;
-    let rig = judger();
-    let server = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}/", server.local_addr().unwrap());
-    let begin_download = |response: &[u8]| {
-        let (mut stream, _) = server.accept().unwrap();
-        Message::read(&stream).unwrap();
-        stream.write_all(&response[..1_000]).unwrap();
-        stream
-    };
-    // Packing takes seconds, in which a download that has begun would count as stalled.
-    let mut large_jobs = Vec::new();
-    for _ in 0..=TURNS {
+/// The least noise that makes a download need a turn.
+const LARGE: usize = (1 << 20) + 1;
+
+/// A download that has begun, and waits for the test to send the rest.
+struct StalledDownload {
+    job: Value,
+    server: TcpListener,
+    response: Vec<u8>,
+}
+
+impl StalledDownload {
+    /// Packing takes seconds, so prepare all downloads first. One that has begun would count as silent meanwhile.
+    fn prepare(user: &str) -> StalledDownload {
+        let server = TcpListener::bind("127.0.0.1:0").unwrap();
         let mut response = Vec::new();
         let job = job_with_noise(LARGE, |data| {
             response = answer(200, "", &data);
-            url.clone()
+            format!("http://{}/", server.local_addr().unwrap())
         });
-        large_jobs.push((job, response));
+        StalledDownload { job: with(job, "/origin/user", user), server, response }
     }
-    let small_job = job_with_noise(LARGE - 2_000, |data| rig.web.file("/small", data));
-    let mut downloads = Vec::new();
-    for (job, response) in large_jobs {
-        rig.submit(&job);
-        downloads.push((begin_download(&response), response));
-    }
-    let is_closed = |mut stream: &TcpStream| {
-        stream.set_read_timeout(Some(Duration::from_millis(1))).unwrap();
-        !stream.read(&mut [0]).is_err_and(|error| error.kind() == ErrorKind::WouldBlock)
-    };
-    let postponed = until(|| downloads.iter().position(|(stream, _)| is_closed(stream)), Option::is_some);
-    let (_, postponed) = downloads.remove(postponed.unwrap());
-    rig.expect(&small_job, "Accepted");
-    assert_eq!(rig.status().link_failures, []);
 
-    for (mut stream, response) in downloads {
-        stream.write_all(&response[1_000..]).unwrap();
+    /// Takes the next request, and sends the beginning of the response.
+    fn begin(&self) -> TcpStream {
+        let (mut stream, _) = self.server.accept().unwrap();
+        Message::read(&stream).unwrap();
+        stream.write_all(&self.response[..1_000]).unwrap();
+        stream
     }
-    begin_download(&postponed).write_all(&postponed[1_000..]).unwrap();
+
+    /// Submits the job, and returns once the download has its turn. Only then does the judger store any of it.
+    fn take_turn(&self, rig: &Rig, work: &Path) -> TcpStream {
+        let begun = || {
+            let folder = work.read_dir().unwrap().next().unwrap().unwrap().path();
+            let sizes = folder.read_dir().unwrap().filter_map(|file| Some(file.ok()?.metadata().ok()?.len()));
+            sizes.filter(|size| (900..1_000).contains(size)).count()
+        };
+        let before = begun();
+        rig.submit(&self.job);
+        let stream = self.begin();
+        until(begun, |count| *count > before);
+        stream
+    }
+
+    fn expect_no_turn(&self) {
+        let mut stream = self.begin();
+        stream.set_read_timeout(Some(LIMIT)).unwrap();
+        assert!(!stream.read(&mut [0]).is_err_and(|error| error.kind() == ErrorKind::WouldBlock));
+    }
+
+    fn finish(&self, mut stream: TcpStream) {
+        stream.write_all(&self.response[1_000..]).unwrap();
+    }
+}
+
+fn judger_in(work: &Path, slots: &str) -> Rig {
+    let flags = ["--download-allow", "loopback", "--drain-ms", "0", "--slots", slots];
+    let work = ["--work-dir", work.to_str().unwrap()];
+    Rig::new(Sandbox::Local, "plaintext,shell", &[&flags[..], &work, &NO_ISOLATION].concat())
+}
+
+#[test]
+fn large_downloads_take_turns() {
+    let work = tempfile::tempdir().unwrap();
+    let rig = judger_in(work.path(), "1");
+    let [bob, bob_again, ann, cy] = ["bob", "bob", "ann", "cy"].map(StalledDownload::prepare);
+    let small = job_with_noise(LARGE - 2_000, |data| rig.web.file("/small", data));
+    let packed = zip([("a", &vec![0; LARGE][..])]);
+
+    let bobs_stream = bob.take_turn(&rig, work.path());
+    rig.submit(&bob_again.job);
+    bob_again.expect_no_turn();
+    let anns_stream = ann.take_turn(&rig, work.path());
+    // A download that has failed needs a turn too, and doesn't count as failing while it waits for one.
+    rig.submit(&cy.job);
+    let (mut stream, _) = cy.server.accept().unwrap();
+    Message::read(&stream).unwrap();
+    stream.write_all(&answer(404, "", b"page")).unwrap();
+    cy.expect_no_turn();
+    until(|| rig.status().link_failures, Vec::is_empty);
+    rig.submit(&job_with_data(&rig.web.file("/packed", packed.clone()), &packed));
+    rig.web.until_request("/packed");
+    rig.expect(&small, "Accepted");
+
+    bob.finish(bobs_stream);
+    ann.finish(anns_stream);
+    thread::scope(|scope| {
+        for download in [&bob_again, &cy] {
+            scope.spawn(|| download.finish(download.begin()));
+        }
+    });
     for job in 1..=rig.last_job() {
         assert_eq!(kinds_of(&rig.result(job)), "Accepted");
     }
+    assert_eq!(rig.web.requests("/packed").len(), 2, "a small zip with large files waits for a turn");
+}
+
+/// The job's own step gets the checker, so the turn that it was waiting for stays free.
+#[test]
+fn a_job_that_has_its_file_stops_waiting_for_a_turn() {
+    let work = tempfile::tempdir().unwrap();
+    let rig = judger_in(work.path(), "2");
+    let [first, second, third, later] = ["a", "b", "c", "d"].map(StalledDownload::prepare);
+    let checker = StalledDownload::prepare("ann");
+    let source = json!({"uploaded": checker.job["data"]["uploaded"]});
+    let job = with(typed::three(typed::SLEEP), "/check", json!({"checker": typed::jury("testlib", "shell", "")}));
+    let job = with(with(job, "/check/checker/program/source", source), typed::CPU, 60_000);
+
+    let [stream, _second, _third] = [&first, &second, &third].map(|one| one.take_turn(&rig, work.path()));
+    let number = rig.submit(&job);
+    let _too_slow_for_a_slot = checker.server.accept().unwrap();
+    checker.expect_no_turn();
+    first.finish(stream);
+    checker.finish(checker.begin());
+    let updates = || rig.web.requests(&format!("/job/{number}/update"));
+    until(updates, |all| all.iter().any(|update| update.body.contains("judging")));
+
+    let _later = later.take_turn(&rig, work.path());
+    rig.expect(&plain(), "Accepted");
+    let held = rig.status().jobs.into_iter().find(|held| held.id == job_id(number)).unwrap();
+    assert_eq!(held.state, JobState::Running);
 }
 
 #[test]

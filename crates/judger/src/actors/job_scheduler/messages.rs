@@ -139,6 +139,7 @@ impl Handler<Found> for JobScheduler {
             });
             state.is_unlisted = is_unlisted;
         }
+        self.data.turns.set_slots(self.sandboxes.values().map(|state| state.slots).sum());
         for host in unresolved.iter().filter(|host| !self.unresolved.contains(host)) {
             log::warn!("sandbox {host}: {UNRESOLVED}");
         }

@@ -146,7 +146,7 @@ impl JobScheduler {
             Ok(mut output) => {
                 // The step may have got a postponed file by itself.
                 open.awaited_transfer
-                    .take_if(|key| self.transfers.get(key.as_str()).is_some_and(|one| one.awaits_turn));
+                    .take_if(|key| self.transfers.get(key.as_str()).is_some_and(|one| one.postponed.is_some()));
                 if output.is_slow() {
                     self.schedule.mark_slow(number);
                 }

@@ -14,13 +14,12 @@ use actix::fut::wrap_future;
 use actix::{ActorFutureExt, AsyncContext, Context};
 use futures_util::future::{AbortHandle, abortable};
 use judge_relay_protocol::link::{FailedTries, FailedTry, FailingTransfer, Link};
-use judge_relay_supervision::catch_item;
 
 use super::{JobScheduler, OpenJob};
 use crate::judging::{Runner, Step, StepError};
 use crate::sandbox::{LOCAL, SandboxError};
 use crate::scheduling::JobNumber;
-use crate::test_data::{Archive, CRAWL_LIMIT, Cause, Failure, Furthest, Setback, TestData, Turn, WantedFile};
+use crate::test_data::{Archive, CRAWL_LIMIT, Cause, Failure, Furthest, NoTurn, Setback, TestData, Turn, WantedFile};
 
 const PAUSE_MIN: Duration = Duration::from_secs(2);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
@@ -51,9 +50,9 @@ pub struct AwaitedTransfer {
     /// The job whose URL it uses.
     requested_by: JobNumber,
     requested_at: Instant,
-    /// Only a first try needs a turn. A repeated one that waited for it would count as failing.
-    turn: Option<Rc<Turn>>,
-    pub awaits_turn: bool,
+    turn: Rc<Turn>,
+    /// Set while it waits for a turn.
+    pub postponed: Option<NoTurn>,
     /// `None` while no try has failed.
     tries: Option<FailedTries>,
     /// Of the last failure.
@@ -86,17 +85,30 @@ impl Transfer {
 }
 
 impl AwaitedTransfer {
-    fn new(transfer: Transfer, requested_by: JobNumber, turn: Option<Turn>) -> AwaitedTransfer {
+    fn new(transfer: Transfer, requested_by: JobNumber, turn: Turn) -> AwaitedTransfer {
         AwaitedTransfer {
             transfer,
             requested_by,
             requested_at: Instant::now(),
-            turn: turn.map(Rc::new),
-            awaits_turn: false,
+            turn: Rc::new(turn),
+            postponed: None,
             tries: None,
             cause: Cause::Other,
             running: None,
             furthest: Rc::default(),
+        }
+    }
+
+    fn fail(&mut self, tried: FailedTry, cause: Cause) {
+        let tries = FailedTries::after(self.tries.as_ref(), tried, Instant::now());
+        self.tries = Some(if cause == Cause::Crawl { tries.lasting(CRAWL_LIMIT) } else { tries });
+        self.cause = cause;
+        self.postponed = None;
+        self.running = None;
+        // A file that keeps failing must not hold up the others. But a crawl affects them all, and handing the turn on
+        // would only hide it from the service.
+        if cause != Cause::Crawl {
+            self.turn.release();
         }
     }
 
@@ -109,9 +121,10 @@ impl AwaitedTransfer {
         self.running.is_some() && self.tries.is_none()
     }
 
-    /// Its failures, unless it progresses.
+    /// Its failures, unless it progresses or only lacks a turn.
     pub fn failing(&self) -> Option<&FailedTries> {
-        if self.furthest.get().is_complete && self.tries.as_ref()?.link() == Link::Downloads {
+        let has_arrived = self.furthest.get().is_complete && self.tries.as_ref()?.link() == Link::Downloads;
+        if has_arrived || self.postponed.is_some() {
             return None;
         }
         let progressed_at = self.furthest.get().at.filter(|at| at.elapsed() < PROGRESS_WITHIN);
@@ -136,12 +149,12 @@ impl AwaitedTransfer {
             _ => tries.span().clamp(PAUSE_MIN, PAUSE_MAX),
         };
         let has_paused = self.tries.as_ref().is_none_or(|tries| tries.last_at.elapsed() >= pause(tries));
-        self.running.is_none() && !self.awaits_turn && has_paused
+        self.running.is_none() && self.postponed.is_none() && has_paused
     }
 
     /// A download gives its files.
     fn next_try(&self, data: Rc<TestData>) -> impl Future<Output = Result<Option<Rc<Archive>>, Setback>> + use<> {
-        let turn = self.turn.clone();
+        let turn = Rc::clone(&self.turn);
         let transfer = self.transfer.clone();
         let cause = self.cause;
         let span = self.tries.as_ref().map_or(Duration::ZERO, FailedTries::span);
@@ -149,10 +162,7 @@ impl AwaitedTransfer {
         async move {
             match &transfer {
                 Transfer::Download { wanted, .. } => {
-                    let caught = catch_item(data.transfer(wanted, turn.as_deref(), cause, span, &furthest)).await;
-                    caught
-                        .unwrap_or_else(|panic| Err(Setback::Refused(anyhow::anyhow!("the judger {panic}"))))
-                        .map(Some)
+                    data.transfer(wanted, &turn, cause, span, &furthest).await.map(Some)
                 }
                 Transfer::Upload { runner, bytes } => match runner.check_room(*bytes as usize).await {
                     Err(SandboxError::UploadFailed { why, .. }) => Err(Setback::Failed(transfer.failed_upload(&why))),
@@ -173,9 +183,10 @@ impl JobScheduler {
         self.transfer_of(open).is_some()
     }
 
-    /// Jobs whose download waits for a turn compete for a slot while one is free. The winner takes the turn.
+    /// Jobs whose download waits for a turn compete for a slot while one is free for their user. The winner takes the turn.
     pub(super) fn can_use_slot(&self, open: &OpenJob) -> bool {
-        self.transfer_of(open).is_none_or(|awaited| awaited.awaits_turn && self.data.turns.is_one_free())
+        let is_turn_free = |needed: &NoTurn| self.data.turns.is_one_free(&open.job().spec.origin, needed.bytes);
+        self.transfer_of(open).is_none_or(|awaited| awaited.postponed.as_ref().is_some_and(is_turn_free))
     }
 
     /// Makes this job wait for a transfer, and with it all jobs that have yet to download the same test data.
@@ -183,10 +194,12 @@ impl JobScheduler {
         let Some(open) = self.jobs.get_mut(&number) else { return };
         let key = transfer.key();
         open.awaited_transfer = Some(key.clone());
-        let new = || AwaitedTransfer::new(transfer, number, Some(self.data.turns.claim()));
+        let claim = || self.data.turns.claim(&open.job().spec.origin);
+        let new = || AwaitedTransfer::new(transfer, number, claim());
         let awaited = self.transfers.entry(key.clone()).or_insert_with(new);
-        if awaited.awaits_turn {
-            awaited.awaits_turn = awaited.turn.as_ref().is_some_and(|turn| turn.take().is_err());
+        if let Some(NoTurn { bytes }) = awaited.postponed {
+            awaited.turn = Rc::new(claim());
+            awaited.postponed = awaited.turn.take(bytes).err();
         }
         if let Some(failure) = failure.filter(|_| awaited.tries.is_none()) {
             self.record_failure(&key, failure);
@@ -208,7 +221,7 @@ impl JobScheduler {
             awaited.running = Some(RunningTry(handle));
             ctx.spawn(wrap_future::<_, Self>(next_try).map(move |ended, scheduler, ctx| match ended {
                 Ok(Ok(files)) => scheduler.end_transfer(&key, files, ctx),
-                Ok(Err(Setback::NoTurn)) => scheduler.postpone_download(&key),
+                Ok(Err(Setback::NoTurn(needed))) => scheduler.postpone_download(&key, needed),
                 Ok(Err(Setback::Failed(failure))) => scheduler.record_failure(&key, failure),
                 Ok(Err(Setback::Refused(error))) => scheduler.give_up_download(&key, error, ctx),
                 Err(_aborted) => {}
@@ -228,9 +241,9 @@ impl JobScheduler {
         self.request_plan(ctx);
     }
 
-    fn postpone_download(&mut self, key: &str) {
+    fn postpone_download(&mut self, key: &str, needed: NoTurn) {
         if let Some(awaited) = self.transfers.get_mut(key) {
-            awaited.awaits_turn = true;
+            awaited.postponed = Some(needed);
             awaited.running = None;
         }
     }
@@ -261,12 +274,7 @@ impl JobScheduler {
         }
         let is_new_on_disk =
             tried.link == Link::Disk && awaited.tries.as_ref().map(FailedTries::link) != Some(Link::Disk);
-        let tries = FailedTries::after(awaited.tries.as_ref(), tried, Instant::now());
-        awaited.tries = Some(if cause == Cause::Crawl { tries.lasting(CRAWL_LIMIT) } else { tries });
-        awaited.cause = cause;
-        awaited.turn = None;
-        awaited.awaits_turn = false;
-        awaited.running = None;
+        awaited.fail(tried, cause);
         if is_new_on_disk {
             self.empty_caches();
         }
@@ -285,22 +293,42 @@ impl JobScheduler {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::test_data::Turns;
+
+    fn download(turn: Turn) -> AwaitedTransfer {
+        AwaitedTransfer::new(Transfer::Download { wanted: WantedFile::example(), field: String::new() }, 0, turn)
+    }
+
+    fn cut() -> FailedTry {
+        FailedTry { link: Link::Downloads, error: "cut".to_owned(), is_by_service: false }
+    }
+
+    #[test]
+    fn a_failure_frees_the_turn_unless_the_link_crawls() {
+        const BYTES: u64 = 10 << 20;
+        for (cause, is_freed) in [(Cause::WrongBytes, true), (Cause::Other, true), (Cause::Crawl, false)] {
+            let turns = Rc::<Turns>::default();
+            let mut awaited = download(turns.claim(&Default::default()));
+            awaited.turn.take(BYTES).unwrap();
+            awaited.fail(cut(), cause);
+            assert_eq!(turns.is_one_free(&Default::default(), BYTES), is_freed);
+        }
+    }
 
     #[test]
     fn failing_counts_from_the_last_progress() {
         let start = Instant::now();
         let at = |second: u64| start + Duration::from_secs(second);
-        let cut = FailedTry { link: Link::Downloads, error: "cut".to_owned(), is_by_service: false };
-        let first = FailedTries::after(None, cut.clone(), at(10));
-        let awaited = AwaitedTransfer {
-            tries: Some(FailedTries::after(Some(&first), cut, at(30))),
-            ..AwaitedTransfer::new(Transfer::Download { wanted: WantedFile::example(), field: String::new() }, 0, None)
-        };
+        let first = FailedTries::after(None, cut(), at(10));
+        let mut awaited = download(Rc::<Turns>::default().claim(&Default::default()));
+        awaited.tries = Some(FailedTries::after(Some(&first), cut(), at(30)));
         for (progressed_at, failing_ms) in [(None, 30_000), (Some(9), 30_000), (Some(29), 11_000)] {
             let mut furthest = awaited.furthest.get();
             furthest.at = progressed_at.map(at);
             awaited.furthest.set(furthest);
             assert_eq!(awaited.report("data", at(40)).unwrap().failing_ms, failing_ms, "{progressed_at:?}");
         }
+        awaited.postponed = Some(NoTurn { bytes: 1 });
+        assert!(awaited.report("data", at(40)).is_none());
     }
 }
