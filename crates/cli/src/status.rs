@@ -157,7 +157,7 @@ fn text(status: &Status) -> String {
 
 fn sandboxes_text(sandboxes: &[SandboxStatus]) -> String {
     let row = |sandbox: &SandboxStatus| {
-        let failed: Vec<&str> = sandbox.failed_languages.iter().map(|failed| &*failed.language).collect();
+        let failed = sandbox.broken_languages();
         let state = match sandbox.fault {
             Some(_) if sandbox.is_starting() => "starting",
             Some(_) => "failing",

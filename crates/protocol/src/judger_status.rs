@@ -185,6 +185,11 @@ impl SandboxStatus {
         self.fault.is_some() && !self.is_starting()
     }
 
+    /// The failed languages, without those that simply aren't installed.
+    pub fn broken_languages(&self) -> Vec<&str> {
+        self.failed_languages.iter().filter(|failed| !failed.not_installed).map(|failed| &*failed.language).collect()
+    }
+
     /// Why the language has failed its self-test here.
     pub fn failure_of(&self, language: &str) -> Option<&str> {
         self.failed_languages.iter().find(|failed| failed.language == language).map(|failed| &*failed.reason)
@@ -224,4 +229,7 @@ pub struct FailedLanguage {
     pub language: String,
     /// What went wrong; it may quote the compiler.
     pub reason: String,
+    /// True if its toolchain wasn't found, the judger's settings don't name it, and it hasn't worked here since the
+    /// judger started. That isn't a failure to act on.
+    pub not_installed: bool,
 }

@@ -100,6 +100,16 @@ impl Runner {
         Ok(Ok(PassedTest { version, warning, is_preferred_toolchain: false, duration: began_at.elapsed() }))
     }
 
+    /// Whether one of the language's toolchains reports its version, even if it can't run a program.
+    pub async fn has_toolchain(&self, language: &Arc<Language>) -> Result<bool, SandboxError> {
+        for toolchain in language.preferred.iter().chain([language]) {
+            if !self.first_line(toolchain, &toolchain.version).await?.is_empty() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// The first line that a command prints in the language's environment. Empty if the command is empty or fails.
     async fn first_line(&self, language: &Arc<Language>, arguments: &[String]) -> Result<String, SandboxError> {
         if arguments.is_empty() {

@@ -41,6 +41,8 @@ pub enum Impairment {
     ShortRanges,
     /// Its `env` lacks the option `--default-signal`.
     OldEnv,
+    /// It has no `python3`.
+    NoPython,
     /// It has no `sha256sum`.
     NoDigests,
     /// Its `sha256sum` prints the same digest for all files.
@@ -72,6 +74,10 @@ pub struct Condition {
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn not_found() -> SandboxError {
+    SandboxError::NotStarted("executable file not found in $PATH".to_owned())
 }
 
 impl Condition {
@@ -121,9 +127,8 @@ impl Condition {
                 }
                 Some(Impairment::BrokenToolchains) if !command.files.is_empty() => outcome.end = End::Exited(1),
                 Some(Impairment::OldEnv) if line.contains("--default-signal") => outcome.end = End::Exited(125),
-                Some(Impairment::NoDigests) if line == "sha256sum" => {
-                    return Err(SandboxError::NotStarted("executable file not found in $PATH".to_owned()));
-                }
+                Some(Impairment::NoPython) if line.contains("python3") => return Err(not_found()),
+                Some(Impairment::NoDigests) if line == "sha256sum" => return Err(not_found()),
                 Some(Impairment::WrongDigests) if line == "sha256sum" => outcome.messages = vec!["0".repeat(64)],
                 Some(Impairment::LostFiles(left @ 1..)) if is_case => {
                     self.set(Some(Impairment::LostFiles(left - 1)));

@@ -118,6 +118,30 @@ fn a_language_that_fails_its_self_test_everywhere_is_refused_with_the_reason() {
 }
 
 #[test]
+fn a_missing_language_counts_as_broken_only_if_it_is_expected() {
+    let sandbox = GoJudge::start();
+    let is_python_broken = |rig: &Rig| {
+        let has_failed = |all: &Vec<SandboxStatus>| all.iter().any(|one| one.failure_of("python").is_some());
+        until(|| rig.status().sandboxes, has_failed)[0].broken_languages().contains(&"python")
+    };
+    let all_languages = "";
+    sandbox.server.impair(Some(Impairment::NoPython));
+    assert!(!is_python_broken(&judger(&[&sandbox], all_languages, &[])), "never installed");
+    assert!(is_python_broken(&judger(&[&sandbox], "python", &[])), "asked for");
+
+    sandbox.server.impair(Some(Impairment::BrokenToolchains));
+    assert!(is_python_broken(&judger(&[&sandbox], all_languages, &[])), "installed, but never worked");
+
+    sandbox.server.impair(None);
+    let rig = judger(&[&sandbox], all_languages, &["--drain-ms", "0"]);
+    let prints = job("python", "print(3)", &[("", "3")]);
+    rig.expect(&prints, "Accepted");
+    sandbox.server.impair(Some(Impairment::NoPython));
+    rig.submit(&prints);
+    assert!(is_python_broken(&rig), "worked, and was then removed");
+}
+
+#[test]
 fn a_job_that_was_accepted_before_its_language_failed_gets_no_verdict() {
     let (file, sandbox) = (NamedTempFile::new().unwrap(), GoJudge::start());
     fs::write(&file, "plaintext.run = ['false']").unwrap();

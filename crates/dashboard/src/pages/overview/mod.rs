@@ -162,7 +162,7 @@ fn judgers_label(controller: &ControllerStatus) -> L {
 
 /// Without error texts: this panel is the same for every reader. The notices have them.
 fn sandbox_state(context: &PageContext, sandbox: &SandboxStatus) -> Markup {
-    let failed: Vec<&str> = sandbox.failed_languages.iter().map(|failed| &*failed.language).collect();
+    let failed = sandbox.broken_languages();
     html! {
         @if sandbox.fault.is_some() { div { span.badge.bad { (context.label(L::SandboxHasFault)) } } } @else {
             div { small { (verbatim(&sandbox.languages.join(", "))) } }

@@ -161,6 +161,8 @@ pub struct DueTest {
     pub language: Arc<Language>,
     /// Whether a job needs the language.
     pub is_awaited: bool,
+    /// Whether the operator has asked for the language, or it has worked in this sandbox.
+    pub is_expected: bool,
     /// Whether its last test has failed.
     pub has_failed: bool,
     pub limit: Duration,
@@ -207,6 +209,8 @@ pub struct Tested {
     pub language: Arc<Language>,
     /// The error says why the language fails.
     pub result: Result<PassedTest, String>,
+    /// Whether it fails only because it isn't installed, and isn't expected to be.
+    pub is_absent: bool,
     /// About the set-up of the sandbox.
     pub warnings: Vec<String>,
 }
@@ -214,10 +218,10 @@ pub struct Tested {
 impl Handler<Tested> for JobScheduler {
     type Result = ();
 
-    fn handle(&mut self, Tested { sandbox, language, result, warnings }: Tested, ctx: &mut Context<Self>) {
+    fn handle(&mut self, Tested { sandbox, language, result, is_absent, warnings }: Tested, ctx: &mut Context<Self>) {
         let has_failed = result.is_err();
         if let Some(state) = self.sandboxes.get_mut(&sandbox) {
-            state.record(&language, result);
+            state.record(&language, result, is_absent);
             state.warnings = warnings;
         }
         if has_failed {

@@ -40,6 +40,8 @@ pub struct SandboxState {
     tests: BTreeMap<String, SelfTest>,
     /// The languages that have ever passed their self-test here.
     have_worked: BTreeSet<String>,
+    /// The languages that aren't expected here, and whose last self-test found no toolchain.
+    not_installed: BTreeSet<String>,
     last_shortage: Option<Instant>,
 }
 
@@ -61,6 +63,7 @@ impl SandboxState {
             fault: Some(UNTESTED.to_owned()),
             tests: BTreeMap::new(),
             have_worked: BTreeSet::new(),
+            not_installed: BTreeSet::new(),
             last_shortage: None,
         }
     }
@@ -88,9 +91,14 @@ impl SandboxState {
     }
 
     /// Takes the result of a self-test. The error says why it failed.
-    pub fn record(&mut self, language: &Language, result: Result<PassedTest, String>) {
+    pub fn record(&mut self, language: &Language, result: Result<PassedTest, String>, is_absent: bool) {
         if self.fault.take().is_some() {
             log::info!("sandbox {} works", self.name);
+        }
+        if is_absent {
+            self.not_installed.insert(language.name.clone());
+        } else {
+            self.not_installed.remove(&language.name);
         }
         match result {
             Ok(passed) => {
@@ -102,8 +110,7 @@ impl SandboxState {
                 self.tests.insert(language.name.clone(), SelfTest::Passed(passed));
             }
             Err(reason) => {
-                let is_unused = language.is_optional && !self.has_worked(&language.name);
-                self.fail_language(&language.name, reason, if is_unused { Level::Info } else { Level::Warn });
+                self.fail_language(&language.name, reason, if is_absent { Level::Info } else { Level::Warn });
             }
         }
     }
@@ -155,7 +162,8 @@ impl SandboxState {
     pub fn due_test(&self, language: Arc<Language>, is_awaited: bool) -> DueTest {
         let has_failed = self.failure(&language.name).is_some();
         let limit = if has_failed { Duration::MAX } else { self.runner.repeat_limit(&language.name) };
-        DueTest { language, is_awaited, has_failed, limit }
+        let is_expected = !language.is_optional || self.has_worked(&language.name);
+        DueTest { language, is_awaited, is_expected, has_failed, limit }
     }
 
     pub fn can_judge(&self, job: &AdmittedJob) -> bool {
@@ -208,7 +216,8 @@ impl SandboxState {
             let language = language.clone();
             match test {
                 SelfTest::Failed { reason, .. } => {
-                    status.failed_languages.push(FailedLanguage { language, reason: reason.clone() });
+                    let not_installed = self.not_installed.contains(&language);
+                    status.failed_languages.push(FailedLanguage { language, reason: reason.clone(), not_installed });
                 }
                 SelfTest::Passed(passed) => {
                     status.languages.push(language);

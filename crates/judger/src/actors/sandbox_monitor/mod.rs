@@ -152,12 +152,13 @@ async fn watch_until_fault(
         let mut due = scheduler.send(Checked { sandbox: runner.name.clone(), fault: None }).await?;
         // The sandbox counts as working from its first test on, so the quick ones come first.
         due.sort_by_cached_key(|test| (!test.is_awaited, has_compiler(&test.language)));
-        for DueTest { language, is_awaited, has_failed, limit } in due {
-            let running = being_tested.values().filter(|other_has_failed| **other_has_failed == has_failed).count();
-            let may_start = running == 0 || (is_awaited && running < TESTS_MAX);
-            if may_start && !being_tested.contains_key(&language.name) {
-                being_tested.insert(language.name.clone(), has_failed);
-                tests.push(self_test(runner, language, limit));
+        for test in due {
+            let running =
+                being_tested.values().filter(|other_has_failed| **other_has_failed == test.has_failed).count();
+            let may_start = running == 0 || (test.is_awaited && running < TESTS_MAX);
+            if may_start && !being_tested.contains_key(&test.language.name) {
+                being_tested.insert(test.language.name.clone(), test.has_failed);
+                tests.push(self_test(runner, test));
             }
         }
         match timeout(TESTING_INTERVAL, tests.next()).await {
@@ -176,8 +177,10 @@ fn has_compiler(language: &Arc<Language>) -> bool {
     language.known_good().is_ok_and(|recipe| !recipe.compile.is_empty())
 }
 
-async fn self_test(runner: &Runner, language: Arc<Language>, limit: Duration) -> Result<Tested, SandboxError> {
+async fn self_test(runner: &Runner, test: DueTest) -> Result<Tested, SandboxError> {
+    let DueTest { language, is_expected, limit, .. } = test;
     let result = runner.test(&language, limit).await?;
+    let is_absent = result.is_err() && !is_expected && !runner.has_toolchain(&language).await?;
     let warnings = runner.warnings().await?;
-    Ok(Tested { sandbox: runner.name.clone(), language, result, warnings })
+    Ok(Tested { sandbox: runner.name.clone(), language, result, is_absent, warnings })
 }

@@ -21,10 +21,6 @@ const SERVICES: &str = "judge-relay-services";
 const PROGRAMS: &str = "judge-relay-programs";
 /// The part of the machine's memory that all commands together may use.
 const PROGRAMS_MEMORY_PERCENT: u64 = 75;
-/// Without this mount option, a process that enters a cgroup waits until every core has passed through the scheduler.
-const QUICK_ENTRY: &str = "favordynmods";
-const SLOW_ENTRY_WARNING: &str = "each case waits up to about 25 ms to enter its cgroup, which delays verdicts but \
-    changes none; run `mount -o remount,favordynmods /sys/fs/cgroup` at each boot";
 const REMOVAL_TRIES: u32 = 200;
 const REMOVAL_PAUSE: Duration = Duration::from_millis(10);
 
@@ -78,19 +74,6 @@ impl Cgroups {
         drop(cgroup.set("memory.swap.max", 0));
         Ok(cgroup)
     }
-}
-
-/// What the operator should change so that commands enter their cgroups at once.
-pub fn slow_entry_warning() -> Option<&'static str> {
-    let features = fs::read_to_string("/sys/kernel/cgroup/features").ok()?;
-    let mounts = fs::read_to_string("/proc/self/mounts").ok()?;
-    is_entry_slow(&features, &mounts).then_some(SLOW_ENTRY_WARNING)
-}
-
-/// A kernel that lacks the option, as before Linux 6.0, behaves as if it were set.
-fn is_entry_slow(features: &str, mounts: &str) -> bool {
-    let mut cgroup_mounts = mounts.lines().filter(|line| line.split(' ').nth(2) == Some("cgroup2"));
-    features.contains(QUICK_ENTRY) && !cgroup_mounts.any(|line| line.contains(QUICK_ENTRY))
 }
 
 /// systemd marks a delegated cgroup since version 251. Before that, it only gave it to the unit's user.
@@ -159,19 +142,5 @@ impl Drop for Cgroup {
             drop(self.set("cgroup.kill", 1));
             thread::sleep(REMOVAL_PAUSE);
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_slow_entry_is_found() {
-        let usual = "proc /proc proc rw 0 0\ncgroup2 /sys/fs/cgroup cgroup2 rw,nsdelegate 0 0\n";
-        let features = "nsdelegate\nfavordynmods\n";
-        assert!(is_entry_slow(features, usual));
-        assert!(!is_entry_slow(features, &usual.replace("nsdelegate", "nsdelegate,favordynmods")));
-        assert!(!is_entry_slow("nsdelegate\n", usual));
     }
 }

@@ -88,7 +88,6 @@ impl Sandbox for LocalSandbox {
     fn warnings(&self) -> Vec<String> {
         let mut warnings = protections::warnings(self.isolation, &self.protections);
         warnings.extend(processor::WARNING.clone());
-        warnings.extend(self.cgroups.as_ref().and_then(|_| cgroup::slow_entry_warning()).map(str::to_owned));
         warnings
     }
 

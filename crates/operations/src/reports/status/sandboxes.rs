@@ -82,7 +82,11 @@ mod tests {
             languages: works.iter().map(|language| (*language).to_owned()).collect(),
             failed_languages: fails
                 .iter()
-                .map(|language| FailedLanguage { language: (*language).to_owned(), reason: "not found".to_owned() })
+                .map(|language| FailedLanguage {
+                    language: (*language).to_owned(),
+                    reason: "not found".to_owned(),
+                    not_installed: true,
+                })
                 .collect(),
             ..SandboxStatus::default()
         };

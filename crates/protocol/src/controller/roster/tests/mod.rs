@@ -20,7 +20,11 @@ fn response(word: &str) -> Response {
     let mut sandbox = SandboxStatus { fault: is("no-sandbox").then(|| "hangs".to_owned()), ..SandboxStatus::default() };
     for language in ["c", "python"].map(str::to_owned) {
         if is(&format!("no-{language}")) {
-            sandbox.failed_languages.push(FailedLanguage { language, reason: "not found".to_owned() });
+            sandbox.failed_languages.push(FailedLanguage {
+                language,
+                reason: "not found".to_owned(),
+                not_installed: false,
+            });
         } else if language == "c" || !is("testing") {
             sandbox.languages.push(language);
         }
