@@ -81,12 +81,9 @@ fn a_case_is_rerun_only_if_that_can_change_its_result() {
     let rig = Rig::start(&flags, TOKEN).unwrap().ready();
     let spins = format!("{ADDS_ONE}; read more; {SPIN}");
     let spins_after_its_input = with(managed(1, &spins, "exec 8>&-; read value <&9 || exit 1"), CPU, 100);
-    for (job, kind, runs) in [
-        (spins_after_its_input, "TimeLimitExceeded", 1),
-        (managed(2, "", REPORTS), "WrongAnswer", 2),
-        // With a single slot, a rerun wouldn't get more memory.
-        (using(96, 2048), "MemoryLimitExceeded", 1),
-    ] {
+    for (job, kind, runs) in
+        [(spins_after_its_input, "TimeLimitExceeded", 1), (managed(2, "", REPORTS), "WrongAnswer", 2)]
+    {
         let before = sandbox.server.runs_of("mkfifo");
         rig.expect(&job, kind);
         assert_eq!(sandbox.server.runs_of("mkfifo") - before, runs, "{}", job["program"]["source"]);

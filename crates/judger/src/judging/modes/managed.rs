@@ -168,7 +168,7 @@ impl Managed<'_> {
         let limit = self.own_command().limits.memory;
         if run.end == End::MemoryLimit && share < limit {
             failure.message = format!("the program exceeded {} MiB, its share of the sandbox's memory", share / MIB);
-            if share < memory_of_process(limit, self.processes, self.case.runner.most_slots) {
+            if can_share_grow(share, limit, self.processes, self.case.runner.most_slots) {
                 *symptom = Some(Symptom::MemoryShare);
             }
         }
@@ -267,6 +267,11 @@ fn memory_of_process(limit: u64, processes: u32, slots: usize) -> u64 {
     limit.min(slots as u64 * u64::from(SLOT_MEMORY_MIB) * MIB / u64::from(processes))
 }
 
+/// Whether a process would get more than `share` if its case ran alone in the sandbox with the most slots.
+fn can_share_grow(share: u64, limit: u64, processes: u32, most_slots: usize) -> bool {
+    share < memory_of_process(limit, processes, most_slots)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -293,6 +298,14 @@ mod tests {
         {
             let memory = memory_of_process(limit_mib * MIB, processes, slots);
             assert_eq!(memory, mib * MIB, "{limit_mib}, {processes}, {slots}");
+        }
+    }
+
+    #[test]
+    fn a_share_grows_only_with_more_slots() {
+        for (share_mib, most_slots, can_grow) in [(64, 1, false), (64, 2, true), (128, 2, false), (128, 4, true)] {
+            let found = can_share_grow(share_mib * MIB, 2048 * MIB, 32, most_slots);
+            assert_eq!(found, can_grow, "{share_mib}, {most_slots}");
         }
     }
 }
