@@ -55,11 +55,11 @@ pub(super) fn zone_of(name: &str) -> Result<Tz, ApiError> {
         .map_err(|_| ApiError::Invalid(vec![problem("zone", "must be a time zone, such as Asia/Shanghai or UTC")]))
 }
 
-/// The value of a cookie.
+/// The value of a cookie. The header also contains the cookies of other applications on the host, in any encoding.
 pub(super) fn cookie(request: &HttpRequest, name: &str) -> Option<String> {
-    let headers = request.headers().get_all(COOKIE).filter_map(|header| header.to_str().ok());
+    let pairs = request.headers().get_all(COOKIE).flat_map(|header| header.as_bytes().split(|byte| *byte == b';'));
     let value = |pair: &str| Some(pair.trim().strip_prefix(name)?.strip_prefix('=')?.to_owned());
-    headers.flat_map(|header| header.split(';')).find_map(value)
+    pairs.filter_map(|pair| str::from_utf8(pair).ok()).find_map(value)
 }
 
 /// Stores the choice in cookies and redirects back.
