@@ -7,17 +7,20 @@ use std::time::Duration;
 use anyhow::{Context, anyhow, bail, ensure};
 use judge_relay_config::Config;
 use judge_relay_controller::Controller;
+use judge_relay_operations::delivery::database_disk;
+use judge_relay_operations::delivery::health::cause_of;
 use judge_relay_operations::delivery::self_test::SelfTest;
 use judge_relay_operations::recovery::{known_timeline, watermark_feed};
 use judge_relay_operations::upkeep::archive::files;
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::controller::judge::JudgeKind;
+use judge_relay_protocol::health::HealthCause;
 use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::Pool;
 use judge_relay_store::db::connect::{ConnectCause, ReadyConnection};
 use judge_relay_store::db::pool::PoolOptions;
-use judge_relay_store::db::{migrations, privileges};
+use judge_relay_store::db::{migrations, missing_rows, privileges};
 use judge_relay_store::recovery::copies::{decision, schemas};
 use judge_relay_stream::{StreamOptions, Streams};
 use serde::Serialize;
@@ -84,7 +87,11 @@ pub async fn run(config: Config, findings: &mut Findings) -> anyhow::Result<()> 
         let checked = files::check_directory(directory).map_err(|error| anyhow!("{advice} ({error})"));
         findings.add("archive", checked.map(|()| format!("{} is writable", directory.display())));
     }
-    check_stores(&config, findings).await?;
+    if database_disk::is_full() {
+        findings.add("postgresql", Err(full_disk()));
+    } else {
+        check_stores(&config, findings).await?;
+    }
     check_controller(&config, findings).await?;
     match SelfTest::new(&config).ask().await {
         Ok(()) => drop(findings.add("callbacks", Ok("BASE_URL leads to a replica with the same keys".to_owned()))),
@@ -112,6 +119,9 @@ async fn check_stores(config: &Config, findings: &mut Findings) -> anyhow::Resul
         other => {
             let problem = match other {
                 Ok(_) => anyhow!(READ_ONLY),
+                Err(error) if cause_of(&error.clone().into()) == HealthCause::PostgresDiskFull => {
+                    anyhow!("{error}; {}", full_disk())
+                }
                 Err(error) if error.cause == ConnectCause::Unreachable => {
                     anyhow!("{error}; check that PostgreSQL runs, and the host and port in DATABASE_URL")
                 }
@@ -128,6 +138,15 @@ async fn check_stores(config: &Config, findings: &mut Findings) -> anyhow::Resul
         |_| Err(anyhow!("no answer within {TABLES_LIMIT:?}; if a migration is running, check again after it"));
     findings.add("tables", checked.unwrap_or_else(blocked));
     Ok(())
+}
+
+fn full_disk() -> anyhow::Error {
+    match database_disk::path() {
+        Some(path) => {
+            anyhow!("the disk that holds {} is full; delete other files on it, or enlarge it", path.display())
+        }
+        None => anyhow!("its disk is full; enlarge it"),
+    }
 }
 
 async fn redis(streams: &Streams) -> anyhow::Result<String> {
@@ -155,6 +174,9 @@ async fn tables(
     if let Some(rights) = missing.first() {
         bail!("{rights}");
     }
+    if let Some(hidden) = missing_rows::hidden(&mut session, None).await? {
+        bail!(hidden);
+    }
     if let Some(why) = migrations::older_replicas::refusal(&mut session).await? {
         bail!(why);
     }
@@ -173,6 +195,9 @@ async fn tables(
     }
     if !is_migrated {
         return Ok("migrations are pending, which the start applies".to_owned());
+    }
+    if let Some(missing) = missing_rows::find(&mut session, None).await? {
+        bail!(missing);
     }
     ensure!(
         decision::would_admit(&mut session, &config.callbacks.base_url, &config.callbacks.keys).await?,

@@ -11,7 +11,7 @@ use judge_relay_operations::recovery::watermark_feed::{self, Feed, FeedWatch};
 use judge_relay_protocol::health::HealthCause;
 use judge_relay_store::StoreError;
 use judge_relay_store::db::connect::{ConnectCause, ConnectError, ReadyConnection, ServerFacts};
-use judge_relay_store::db::{migrations, privileges};
+use judge_relay_store::db::{migrations, missing_rows, privileges};
 use judge_relay_store::recovery::copies::{schemas, sequences};
 use judge_relay_supervision::Registry;
 
@@ -160,6 +160,9 @@ async fn prepare_postgresql(
     NotYet::starting("the database is being checked against Redis").hold(engine, registry);
     if redis_answers && watermark_feed::is_running(streams, Some((connector, &mut session))).await? {
         return Err(NotYet::never(FOREIGN_REDIS));
+    }
+    if let Some(hidden) = missing_rows::hidden(&mut session, None).await? {
+        log::error!("{hidden}");
     }
     sequences::advance(connector, &mut session).await?;
     privileges::wrong_rights(&mut session, None).await?.iter().for_each(|rights| log::warn!("{rights}"));

@@ -8,9 +8,12 @@ use actix_web::error::{PayloadError, ResponseError};
 use actix_web::http::header::{ALLOW, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use actix_web::http::{Method, StatusCode};
 use actix_web::{HttpResponse, HttpResponseBuilder};
+use judge_relay_operations::delivery::health::cause_of;
+use judge_relay_operations::reports::status::code_of;
 use judge_relay_operations::{InvalidField, OperationError};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::cursor::Cursor;
+use judge_relay_protocol::health::HealthCause;
 use judge_relay_protocol::link::{ERROR_TYPE_PREFIX, FILE_DAMAGED};
 use judge_relay_store::problems::runs::{OPEN_MAX, OPEN_OF_USER_MAX};
 use judge_relay_store::{OwnRule, RefusedRows, StoreError};
@@ -24,7 +27,7 @@ use crate::limits::count_hit;
 /// The content type of every error (RFC 9457).
 pub const PROBLEM_JSON: &str = "application/problem+json";
 
-/// Seconds after which a caller may try again when PostgreSQL does not answer.
+/// Seconds after which a caller may try again after a 503 or 429.
 const RETRY_AFTER_SECONDS: u32 = 2;
 
 /// Why a request was not executed.
@@ -76,13 +79,13 @@ pub enum ApiError {
     Invalid(Vec<InvalidField>),
     /// 429: the tenant or the user has too many unfinished runs.
     TooManyRuns,
-    /// 503: PostgreSQL did not answer in time. Nothing is known to have happened, so the same request may be sent again.
-    StoreUnavailable,
+    /// 503: PostgreSQL failed. Nothing is known to have happened, so the same request may be sent again.
+    StoreUnavailable(HealthCause),
     /// 503: more requests wait for PostgreSQL than can be served. This one was not sent.
     Overloaded,
     /// 503: like `Overloaded`, for a batch. A smaller one may get in.
     BatchOverloaded,
-    /// 503: like `StoreUnavailable`, for a batch. A smaller one may be stored in time.
+    /// 503: PostgreSQL was too slow for a batch. A smaller one may be stored in time.
     BatchUnanswered,
     /// 503: the replica is close to its limit on open files.
     TooManyConnections,
@@ -106,8 +109,8 @@ pub enum ApiError {
     GradingUnfinished,
     /// 503: the stored copy of a problem's file differs from what was uploaded, or cannot be read.
     FileDamaged,
-    /// 503: Redis did not answer in time.
-    StreamsUnavailable,
+    /// 503: Redis failed.
+    StreamsUnavailable(HealthCause),
     /// 500: a database constraint was violated, which validation should have prevented.
     Internal,
 }
@@ -161,8 +164,8 @@ impl ApiError {
             ApiError::NotJson | ApiError::Compressed => StatusCode::UNSUPPORTED_MEDIA_TYPE,
             ApiError::Invalid(_) => StatusCode::UNPROCESSABLE_ENTITY,
             ApiError::TooManyRuns => StatusCode::TOO_MANY_REQUESTS,
-            ApiError::StoreUnavailable
-            | ApiError::StreamsUnavailable
+            ApiError::StoreUnavailable(_)
+            | ApiError::StreamsUnavailable(_)
             | ApiError::FileDamaged
             | ApiError::Overloaded
             | ApiError::BatchOverloaded
@@ -234,10 +237,10 @@ impl ApiError {
             ApiError::Compressed => ("compressed-body", "Compressed bodies are not accepted"),
             ApiError::NotJson => ("not-json", "The body must be declared as JSON"),
             ApiError::Invalid(_) => ("invalid-request", "The request breaks rules"),
-            ApiError::StoreUnavailable | ApiError::BatchUnanswered => {
-                ("store-unavailable", "PostgreSQL does not answer")
+            ApiError::StoreUnavailable(_) | ApiError::BatchUnanswered => {
+                ("store-unavailable", "The service can't use PostgreSQL right now")
             }
-            ApiError::StreamsUnavailable => ("streams-unavailable", "Redis does not answer"),
+            ApiError::StreamsUnavailable(_) => ("streams-unavailable", "The service can't use Redis right now"),
             ApiError::FileDamaged => (FILE_DAMAGED, "The stored file is damaged"),
             ApiError::Internal => ("internal", "The service failed"),
         }
@@ -275,7 +278,7 @@ impl ApiError {
                 "Nothing was stored. Send the items again in {RETRY_AFTER_SECONDS} seconds, in smaller batches."
             ),
             ApiError::BatchUnanswered => {
-                ApiError::StoreUnavailable.detail() + " If single submissions succeed, send the items in smaller batches."
+                ApiError::StoreUnavailable(HealthCause::PostgresSlow).detail() + " If single submissions succeed, send the items in smaller batches."
             }
             ApiError::ShuttingDown => "Send the request again on a new connection.".to_owned(),
             ApiError::GradingUnfinished => {
@@ -331,13 +334,15 @@ impl ApiError {
                 1 => "Correct the one problem listed and send the request again.".to_owned(),
                 count => format!("Correct the {count} problems listed and send the request again."),
             },
-            ApiError::StoreUnavailable => format!(
-                "Nothing is known to have happened. Send the same request again in {RETRY_AFTER_SECONDS} seconds; a \
-                 submission with the same idempotency key is never made twice."
+            ApiError::StoreUnavailable(cause) => format!(
+                "Cause: {}. Nothing is known to have happened. Send the same request again in {RETRY_AFTER_SECONDS} \
+                 seconds; a submission with the same idempotency key is never made twice.",
+                described(*cause)
             ),
-            ApiError::StreamsUnavailable => {
-                "Submissions and callbacks are still accepted; /v1/admin/outbox shows the backlog.".to_owned()
-            }
+            ApiError::StreamsUnavailable(cause) => format!(
+                "Cause: {}. Submissions and callbacks don't need Redis; /v1/admin/outbox shows the backlog.",
+                described(*cause)
+            ),
             ApiError::FileDamaged => "Upload the same files of the problem again, which repairs it.".to_owned(),
             ApiError::Internal => "Nothing was changed. The cause is in the service's log.".to_owned(),
         }
@@ -381,6 +386,11 @@ impl ApiError {
     }
 }
 
+/// The words of the status, which quote neither the store nor its address.
+const fn described(cause: HealthCause) -> &'static str {
+    code_of(cause).english()[0]
+}
+
 fn listed(methods: &[Method]) -> String {
     methods.iter().map(Method::as_str).collect::<Vec<_>>().join(", ")
 }
@@ -413,7 +423,9 @@ impl From<StoreError> for ApiError {
                 count_hit("queue");
                 ApiError::Overloaded
             }
-            StoreError::Unavailable { .. } | StoreError::Temporary { .. } => ApiError::StoreUnavailable,
+            StoreError::Unavailable { .. } | StoreError::Temporary { .. } => {
+                ApiError::StoreUnavailable(cause_of(&error))
+            }
             // The problem was deleted, or dropped the language, while a submission was being stored.
             StoreError::Refused(RefusedRows { rule: Some(OwnRule::Problem { reason }), .. }) => {
                 ApiError::NotNow(reason)
@@ -446,7 +458,7 @@ impl From<OperationError> for ApiError {
 impl From<StreamError> for ApiError {
     fn from(error: StreamError) -> Self {
         log::warn!("a request was answered 503: {error}");
-        ApiError::StreamsUnavailable
+        ApiError::StreamsUnavailable(error.cause())
     }
 }
 

@@ -108,7 +108,7 @@ query! {
         (status = 204, description = "Last-Event-ID names the final status; the browser stops reconnecting"),
         (status = 404, description = "The ticket is missing or wrong, or the submission was deleted"),
         (status = 410, description = "The URL has expired"),
-        (status = 503, description = "PostgreSQL does not answer, or too many waits are open"),
+        (status = 503, description = "PostgreSQL can't be used, or too many waits are open"),
     ),
 )]
 pub async fn follow(call: Public, id: web::Path<String>, query: QueryString<LiveQuery>) -> HttpResponse {

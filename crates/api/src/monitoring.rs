@@ -74,9 +74,9 @@ pub struct Status {
     /// Problems of the whole service, worst first; during an outage of PostgreSQL its cause. Null when PostgreSQL
     /// works, but the figures take too long to read.
     pub problems: Option<Vec<Notice>>,
-    /// The lanes in reading order; null when PostgreSQL does not answer.
+    /// The lanes in reading order; null when PostgreSQL can't be used.
     pub lanes: Option<Vec<LaneStatus>>,
-    /// The judge's state as recorded in PostgreSQL; null when PostgreSQL does not answer.
+    /// The judge's state as recorded in PostgreSQL; null when PostgreSQL can't be used.
     pub controller: Option<ControllerStatus>,
     /// Would the judge's callbacks arrive?
     pub callbacks: Arrival,
@@ -123,7 +123,7 @@ pub async fn metrics(call: Public) -> HttpResponse {
     get, path = "/v1/status", tag = "operation",
     responses(
         (status = 200, description = "The status, also while PostgreSQL is down", body = Status),
-        (status = 503, description = "The token cannot be checked because PostgreSQL does not answer"),
+        (status = 503, description = "The token cannot be checked because PostgreSQL can't be used"),
     ),
 )]
 pub async fn status(call: Call<ReadStatus>) -> Reply {
@@ -148,7 +148,7 @@ pub async fn status(call: Call<ReadStatus>) -> Reply {
         ready: reasons.is_empty(),
         reasons,
         draining: call.api.registry.draining(),
-        store_answers: outage.is_none(),
+        store_answers: outage.is_none_or(|error| error.cause().is_response()),
         problems,
         lanes: lanes.ok(),
         controller: call.caller.view(controller.ok()),

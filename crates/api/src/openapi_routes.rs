@@ -7,11 +7,11 @@ use crate::signature::Signature;
 use crate::{PROBLEM_JSON, Permission, endpoints};
 
 /// The 503 of a route with the parameter `wait`.
-pub(crate) const WAIT_REFUSED: &str = "PostgreSQL does not answer, too many waits are open, or the replica is overloaded or \
+pub(crate) const WAIT_REFUSED: &str = "PostgreSQL can't be used, too many waits are open, or the replica is overloaded or \
     shuts down; repeat after Retry-After";
 
 /// The 503 of a route whose reads wait in a queue for reports.
-pub(crate) const REPORT_REFUSED: &str = "PostgreSQL does not answer, the request has waited too long behind other \
+pub(crate) const REPORT_REFUSED: &str = "PostgreSQL can't be used, the request has waited too long behind other \
     expensive reads, or the replica shuts down; repeat after Retry-After";
 
 const ERRORS_WITH_BODY: &[(&str, &str)] = &[
@@ -20,13 +20,11 @@ const ERRORS_WITH_BODY: &[(&str, &str)] = &[
     ("413", "Too large"),
     ("415", "Not declared as JSON, or compressed"),
     ("422", "The body is invalid; all problems are listed"),
-    ("503", "PostgreSQL does not answer, or the replica is overloaded; send it again after Retry-After"),
+    ("503", "PostgreSQL can't be used, or the replica is overloaded; send it again after Retry-After"),
 ];
 
-const ERRORS_WITHOUT_BODY: &[(&str, &str)] = &[
-    ("422", "Invalid parameters; all are listed"),
-    ("503", "PostgreSQL does not answer, or the replica is overloaded"),
-];
+const ERRORS_WITHOUT_BODY: &[(&str, &str)] =
+    &[("422", "Invalid parameters; all are listed"), ("503", "PostgreSQL can't be used, or the replica is overloaded")];
 
 pub(super) fn add_to(document: &mut Value) {
     for endpoint in endpoints() {

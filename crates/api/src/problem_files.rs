@@ -48,7 +48,7 @@ query! {
         (status = 200, description = "The file", content_type = "application/octet-stream"),
         (status = 404, description = "The ticket is wrong, or the version was deleted"),
         (status = 410, description = "The URL has expired"),
-        (status = 503, description = "PostgreSQL does not answer, or the stored file is damaged"),
+        (status = 503, description = "PostgreSQL can't be used, or the stored file is damaged"),
     ),
 )]
 pub async fn download_problem_file(

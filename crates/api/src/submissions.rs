@@ -13,6 +13,7 @@ use judge_relay_judging::problem::stored::StoredRequest;
 use judge_relay_operations::InvalidField;
 use judge_relay_operations::delivery::submissions::body::{AnyBatchBody, AnySubmissionBody, Checked};
 use judge_relay_operations::delivery::submissions::{body as submission_body, short_form};
+use judge_relay_protocol::health::HealthCause;
 use judge_relay_protocol::heng::request::Warning;
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId};
@@ -241,7 +242,7 @@ async fn store(
     KillPoint::Checked.pass();
     let written = api.intake.submit(tenant, &distinct).await.map_err(|error| match error.into() {
         ApiError::Overloaded if distinct.len() > 1 => ApiError::BatchOverloaded,
-        ApiError::StoreUnavailable if distinct.len() > 1 => ApiError::BatchUnanswered,
+        ApiError::StoreUnavailable(HealthCause::PostgresSlow) if distinct.len() > 1 => ApiError::BatchUnanswered,
         other => other,
     })?;
     KillPoint::Submitted.pass();

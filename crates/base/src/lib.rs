@@ -1,6 +1,7 @@
-//! What every part of a process may use: clock, DNS, environment, logs, metrics, fair queues, TLS and terminal text.
+//! What every part of a process may use: clock, disk, DNS, environment, logs, metrics, fair queues, TLS and terminal text.
 
 pub mod clock;
+pub mod disk;
 pub mod dns;
 pub mod environment;
 pub mod fair_queue;

@@ -59,8 +59,11 @@ async fn run(connector: &Connector, arguments: &Arguments) -> ExitCode {
         let error = match connect().await {
             Ok(session) => match apply(connector, session, arguments.second_installation).await {
                 Ok(code) => return code,
-                Err(StoreError::Unavailable { message, .. } | StoreError::Temporary { message, .. }) => {
+                Err(StoreError::Unavailable { message, cause }) if !cause.is_response() => {
                     ConnectError::new(ConnectCause::Unreachable, message)
+                }
+                Err(StoreError::Unavailable { message, .. } | StoreError::Temporary { message, .. }) => {
+                    ConnectError::new(ConnectCause::Failed, message)
                 }
                 Err(error) => return fail(&error.to_string()),
             },
@@ -70,7 +73,7 @@ async fn run(connector: &Connector, arguments: &Arguments) -> ExitCode {
             return refuse(&[error.text]);
         }
         if error.cause == ConnectCause::Rejected || began.elapsed() >= wait {
-            return fail(&format!("PostgreSQL is unavailable: {error}"));
+            return fail(&StoreError::from(error).to_string());
         }
         retries.wait(format!("waiting for PostgreSQL: {error}")).await;
     }

@@ -44,6 +44,8 @@ const ANSWER_KEPT_MAX: usize = 2_000;
 const NO_ROUTE: &str = "/judge-relay-path-check";
 /// The route for heng's request.
 const JUDGES: &str = "/judges";
+/// The body of the check request, which never creates a job.
+const CHECK_BODY: &str = "{}";
 
 /// What is sent for one attempt.
 pub enum Request {
@@ -212,10 +214,10 @@ impl Controller {
     }
 
     async fn check_once(&self) -> Option<RequestFault> {
-        let mut answer = self.create(JUDGES, "{}").await;
+        let mut answer = self.create(JUDGES, CHECK_BODY).await;
         if matches!(answer, Answer::Unknown { .. }) {
             // A slow controller gets the longer wait, and one broken connection is no outage.
-            answer = self.create(JUDGES, "{}").await;
+            answer = self.create(JUDGES, CHECK_BODY).await;
         }
         if answer.status() != Some(403) {
             return answer.fault_of_check();
@@ -264,7 +266,7 @@ impl Controller {
         let answer = match self.request(&self.config.controller.credentials, Method::POST, target, body).await {
             Ok((Response { status: 201, .. }, _)) => Answer::Accepted,
             Ok((response, _)) => Answer::Rejected(response),
-            Err(error) => by_error(&error),
+            Err(error) => by_error(&error, body),
         };
         self.latency.set(self.latency.get().after(began.elapsed()));
         answer
@@ -376,14 +378,16 @@ fn retry_after(headers: &HeaderMap) -> Option<Duration> {
 }
 
 /// An error before the connection is established means that nothing was sent. After that, the outcome is unknown.
-fn by_error(error: &ExchangeError) -> Answer {
+fn by_error(error: &ExchangeError, body: &str) -> Answer {
     let why = error.to_string();
     match error {
         ExchangeError::Invalid(_) => {
-            Answer::NotSent(format!("{why}: HENG_AK or HENG_BASE_URL has an invalid character"))
+            Answer::Misconfigured(format!("{why}: HENG_AK or HENG_BASE_URL has an invalid character"))
         }
         ExchangeError::NoConnection(_) => Answer::NotSent(why),
-        ExchangeError::Broken(_) => Answer::Unknown { why, timed_out: false },
+        ExchangeError::Tls(_) => Answer::Misconfigured(why),
+        ExchangeError::NotHttp(_) if body == CHECK_BODY => Answer::Misconfigured(why),
+        ExchangeError::NotHttp(_) | ExchangeError::Broken(_) => Answer::Unknown { why, timed_out: false },
         ExchangeError::TimedOut(_) => Answer::Unknown { why, timed_out: true },
     }
 }

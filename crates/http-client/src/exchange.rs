@@ -8,8 +8,9 @@ use hyper::body::Incoming;
 use hyper::header::CONTENT_LENGTH;
 use hyper::http::request::Builder;
 use hyper::{Method, Response};
+use judge_relay_base::tls::{TlsCause, TlsFailure, with_hangup_hint};
 
-use crate::{HttpClient, root_cause};
+use crate::{HttpClient, RequestError, root_cause};
 
 /// Why a request has no answer. It never quotes the URL or a header, which may be secret.
 #[derive(Debug, thiserror::Error)]
@@ -20,12 +21,33 @@ pub enum ExchangeError {
     /// Nothing was sent.
     #[error("cannot connect: {0}")]
     NoConnection(String),
+    /// The server responded, but the TLS handshake failed, so it didn't receive the request.
+    #[error("the TLS handshake failed: {0}")]
+    Tls(TlsFailure),
+    /// The server responded with something other than HTTP. It may have received the request.
+    #[error("the response isn't HTTP: {0}")]
+    NotHttp(String),
     /// The server may have received the request.
     #[error("no valid answer: {0}")]
     Broken(String),
     /// The server may have received the request.
     #[error("no answer within {0:?}")]
     TimedOut(Duration),
+}
+
+impl From<&RequestError> for ExchangeError {
+    fn from(error: &RequestError) -> ExchangeError {
+        let cause = root_cause(error);
+        let text = cause.to_string();
+        // In TLS 1.3, the server rejects a client's certificate only after the client has finished its handshake.
+        let is_of_handshake = |failure: &TlsFailure| error.is_connect() || failure.cause == TlsCause::ClientCertificate;
+        match TlsFailure::of(&text).filter(is_of_handshake) {
+            Some(failure) => ExchangeError::Tls(failure),
+            None if error.is_connect() => ExchangeError::NoConnection(with_hangup_hint(&text)),
+            None if cause.downcast_ref().is_some_and(hyper::Error::is_parse) => ExchangeError::NotHttp(text),
+            None => ExchangeError::Broken(text),
+        }
+    }
 }
 
 /// Sends the request once, and waits up to `limit` for the head of the answer.
@@ -43,8 +65,7 @@ pub async fn send(
     let request = request.body(Full::new(body)).map_err(|error| ExchangeError::Invalid(error.to_string()))?;
     match tokio::time::timeout(limit, client.request(request)).await {
         Ok(Ok(answer)) => Ok(answer),
-        Ok(Err(error)) if error.is_connect() => Err(ExchangeError::NoConnection(root_cause(&error).to_string())),
-        Ok(Err(error)) => Err(ExchangeError::Broken(root_cause(&error).to_string())),
+        Ok(Err(error)) => Err(ExchangeError::from(&error)),
         Err(_) => Err(ExchangeError::TimedOut(limit)),
     }
 }

@@ -20,6 +20,8 @@ pub enum HealthCause {
     PostgresDenied,
     /// There is no connection.
     PostgresUnreachable,
+    /// It is starting or shutting down, or has ended a session.
+    PostgresRestarting,
     /// It hangs, is overloaded, or a table is locked.
     PostgresSlow,
     /// It reports some other error.
@@ -38,6 +40,8 @@ pub enum HealthCause {
     RedisReadOnly,
     /// There is no connection, or no answer.
     RedisUnreachable,
+    /// Anything else: it rejects the login, the TLS handshake fails, or it reports another error.
+    RedisError,
     /// An error of the service, or a cause that only a newer version knows.
     #[serde(other)]
     Internal,
@@ -51,7 +55,19 @@ impl HealthCause {
 
     /// Whether it is a fault of Redis.
     pub const fn is_of_redis(self) -> bool {
-        matches!(self, HealthCause::RedisFull | HealthCause::RedisReadOnly | HealthCause::RedisUnreachable)
+        use HealthCause::*;
+        matches!(self, RedisFull | RedisReadOnly | RedisUnreachable | RedisError)
+    }
+
+    /// Whether the store has responded, so that nothing may call it unavailable.
+    pub const fn is_response(self) -> bool {
+        use HealthCause::*;
+        match self {
+            OutdatedServer | PostgresReadOnly | PostgresNoStandby | PostgresDiskFull | PostgresConnections
+            | PostgresDenied | PostgresRestarting | PostgresError | RedisFull | RedisReadOnly | RedisError => true,
+            PostgresUnreachable | PostgresSlow | Starting | Migrating | Overloaded | ReadsOverloaded
+            | RedisUnreachable | Internal => false,
+        }
     }
 
     /// Submissions need neither Redis nor the connections of reads.
@@ -67,7 +83,7 @@ impl HealthCause {
 
 /// A cause, and what the store said.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "StoredFault")]
+#[serde(from = "StoredFault", into = "StoredFault")]
 pub struct StoreFault {
     /// What is wrong.
     pub cause: HealthCause,
@@ -81,19 +97,35 @@ impl From<HealthCause> for StoreFault {
     }
 }
 
-/// A [`StoreFault`] as it is read. A replica of 0.8.0 stores [`HealthCause::ReadsOverloaded`] as `starting`, with a
-/// mark.
-#[derive(Deserialize)]
+/// A [`StoreFault`] as it is stored.
+#[derive(Serialize, Deserialize)]
 struct StoredFault {
+    /// A cause that 0.11.0 knows. It would report any other as an internal error that refuses submissions.
     cause: HealthCause,
+    /// The cause, if it is newer than that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    exact_cause: Option<HealthCause>,
     detail: Option<String>,
-    #[serde(default)]
+    /// A replica of 0.8.0 stores [`HealthCause::ReadsOverloaded`] as `starting`, with this mark.
+    #[serde(default, skip_serializing)]
     reads_overloaded: bool,
 }
 
 impl From<StoredFault> for StoreFault {
-    fn from(StoredFault { cause, detail, reads_overloaded }: StoredFault) -> StoreFault {
+    fn from(StoredFault { cause, exact_cause, detail, reads_overloaded }: StoredFault) -> StoreFault {
+        let cause = exact_cause.filter(|exact| *exact != HealthCause::Internal).unwrap_or(cause);
         StoreFault { cause: if reads_overloaded { HealthCause::ReadsOverloaded } else { cause }, detail }
+    }
+}
+
+impl From<StoreFault> for StoredFault {
+    fn from(StoreFault { cause, detail }: StoreFault) -> StoredFault {
+        let known = match cause {
+            HealthCause::PostgresRestarting => HealthCause::PostgresUnreachable,
+            HealthCause::RedisError => HealthCause::RedisUnreachable,
+            other => other,
+        };
+        StoredFault { cause: known, exact_cause: (known != cause).then_some(cause), detail, reads_overloaded: false }
     }
 }
 
@@ -111,6 +143,14 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_new_cause_is_stored_so_that_older_replicas_blame_the_same_store() {
+        let fault = StoreFault::from(HealthCause::RedisError);
+        let stored = json!(fault);
+        assert_eq!(stored["cause"], "redis_unreachable");
+        assert_eq!(serde_json::from_value::<StoreFault>(stored).unwrap(), fault);
+    }
 
     #[test]
     fn refused_reads_are_read_in_both_forms() {

@@ -17,8 +17,8 @@ use redis::aio::{ConnectionLike, MultiplexedConnection};
 use redis::{Cmd, ConnectionInfo, Pipeline, RedisFuture, RedisResult, Value};
 
 use super::address::{Address, Route, tcp, with_password};
-use super::diagnosis::{AT_CLIENT_LIMIT, explain};
-use super::error::{NO_WRITES, StreamError, cause_of, unless_forbidden};
+use super::diagnosis::{AT_CLIENT_LIMIT, ConnectFailure};
+use super::error::{NO_WRITES, StreamError, unless_forbidden};
 use super::scripts;
 use super::sentinel::{Master, Sentinels};
 use super::transport::{self, Driver};
@@ -51,19 +51,7 @@ struct Known {
     master: Option<Master>,
     master_asked_at: u64,
     /// The error of the last connection attempt; bb8 itself only reports a timeout.
-    failure: Option<Failure>,
-}
-
-#[derive(Clone)]
-struct Failure {
-    cause: HealthCause,
-    message: String,
-}
-
-impl From<String> for Failure {
-    fn from(message: String) -> Failure {
-        Failure { cause: HealthCause::RedisUnreachable, message }
-    }
+    failure: Option<ConnectFailure>,
 }
 
 impl Connections {
@@ -87,7 +75,7 @@ impl Connections {
         let unknown = "no answer in time; if Redis runs, check host, port and TLS (redis:// or rediss://) in REDIS_URL";
         let failure = self.known().failure.clone();
         let of_lookup = || self.dns_faults().pop().map_or(unknown.to_owned(), |fault| fault.to_string());
-        let Failure { cause, message } = failure.unwrap_or_else(|| of_lookup().into());
+        let ConnectFailure { cause, message } = failure.unwrap_or_else(|| ConnectFailure::unreachable(of_lookup()));
         StreamError::Unavailable { cause, message: format!("no connection: {message}") }
     }
 
@@ -109,7 +97,7 @@ impl Connections {
     }
 
     /// The server to connect to, and the generation of connections to it.
-    async fn server(&self) -> Result<(ConnectionInfo, u64), String> {
+    async fn server(&self) -> Result<(ConnectionInfo, u64), ConnectFailure> {
         let (sentinels, name, login, has_tls) = match &self.0.address.route {
             Route::Server(server) => return Ok((*server.clone(), self.known().generation)),
             Route::Sentinels { sentinels, master, login, has_tls } => (sentinels, master, login, *has_tls),
@@ -122,7 +110,8 @@ impl Connections {
             log::info!("Redis's master is now {}:{}", master.0, master.1);
             known.generation += 1;
         }
-        Ok((tcp(&master.0, master.1, has_tls, login).map_err(|error| error.to_string())?, known.generation))
+        let server = tcp(&master.0, master.1, has_tls, login);
+        Ok((server.map_err(|error| ConnectFailure::unusable(error.to_string()))?, known.generation))
     }
 
     async fn follow_sentinels(&self) {
@@ -136,11 +125,11 @@ impl Connections {
         drop(tokio::time::timeout(ASK_SENTINELS_LIMIT, self.server()).await);
     }
 
-    async fn open(&self) -> Result<Pooled, Failure> {
+    async fn open(&self) -> Result<Pooled, ConnectFailure> {
         let made_at = monotonic_ms();
         let (server, generation) = self.server().await?;
-        let server = with_password(server, self.0.address.password_file.as_ref())?;
-        let addresses = transport::look_up(&server, &self.0.dns).await?;
+        let server = with_password(server, self.0.address.password_file.as_ref()).map_err(ConnectFailure::unusable)?;
+        let addresses = transport::look_up(&server, &self.0.dns).await.map_err(ConnectFailure::unreachable)?;
         let exchange = async {
             let (mut connection, driver) = transport::connect(&server, &addresses, &self.0.address.tls).await?;
             connection.set_response_timeout(self.0.response_limit);
@@ -154,12 +143,12 @@ impl Connections {
             Ok(Some(opened)) => opened,
             Ok(None) => {
                 let message = format!("{}: the Sentinels name it as master, but it is a replica", server.addr());
-                return Err(Failure { cause: HealthCause::RedisReadOnly, message });
+                return Err(ConnectFailure { cause: HealthCause::RedisReadOnly, message });
             }
             Err(error) if !error.is_timeout() && transport::is_at_client_limit(&addresses).await => {
-                return Err(format!("{}: {AT_CLIENT_LIMIT}", server.addr()).into());
+                return Err(ConnectFailure::unusable(format!("{}: {AT_CLIENT_LIMIT}", server.addr())));
             }
-            Err(error) => return Err(Failure { cause: cause_of(&error), message: explain(&server, &error) }),
+            Err(error) => return Err(ConnectFailure::of(&server, &error)),
         };
         Ok(Pooled {
             connection: Watched { inner, state: State::Ready },

@@ -2,10 +2,11 @@
 
 use std::collections::HashMap;
 
-use judge_relay_base::tls::certificate_fault;
+use judge_relay_base::tls::{TlsCause, TlsFailure, with_hangup_hint};
+use judge_relay_protocol::health::HealthCause;
 use redis::{ConnectionAddr, ConnectionInfo, ErrorKind, RedisError};
 
-use super::error::{classify, unless_forbidden};
+use super::error::{cause_of, classify, unless_forbidden};
 use super::{Connection, StreamResult, Streams};
 
 const OLDEST_VERSION: u32 = 7;
@@ -23,18 +24,62 @@ pub enum Clustering {
     Hidden,
 }
 
-/// The server, the likely cause with its fix, and the error itself.
-pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
+/// Why there is no connection.
+#[derive(Clone)]
+pub(super) struct ConnectFailure {
+    pub cause: HealthCause,
+    pub message: String,
+}
+
+impl ConnectFailure {
+    pub fn unreachable(message: String) -> ConnectFailure {
+        ConnectFailure { cause: HealthCause::RedisUnreachable, message }
+    }
+
+    /// The server responded, or a setting kept us from asking it.
+    pub fn unusable(message: String) -> ConnectFailure {
+        ConnectFailure { cause: HealthCause::RedisError, message }
+    }
+
+    /// Names the server, the likely cause with its fix, and the error itself.
+    pub fn of(server: &ConnectionInfo, error: &RedisError) -> ConnectFailure {
+        let text = error.to_string();
+        let explained = match TlsFailure::of(&text) {
+            Some(failure) => format!("{} ({failure})", tls_advice(failure.cause)),
+            None if has_tls(server) => format!("{} ({})", advice(server, error), with_hangup_hint(&text)),
+            None => format!("{} ({text})", advice(server, error)),
+        };
+        ConnectFailure { cause: cause_of(error), message: format!("{}: {explained}", server.addr()) }
+    }
+}
+
+fn has_tls(server: &ConnectionInfo) -> bool {
+    matches!(server.addr(), ConnectionAddr::TcpTls { .. })
+}
+
+const fn tls_advice(cause: TlsCause) -> &'static str {
+    match cause {
+        TlsCause::WrongName | TlsCause::NoAlternativeName => {
+            "its TLS certificate is not for this host name; use its name in REDIS_URL, or add \
+             sslmode=verify-ca&sslrootcert=FILE there, with that certificate or its private authority in FILE"
+        }
+        TlsCause::Untrusted => {
+            "its TLS certificate is not trusted; name that certificate or its private authority with sslrootcert in \
+             REDIS_URL or with JUDGE_RELAY_REDIS_CA_FILE, and add sslmode=verify-ca if it is for another host name; \
+             also check that Redis sends its intermediate certificates"
+        }
+        TlsCause::ClientCertificate => {
+            "it requires a client certificate that it trusts; name one with sslcert and sslkey in REDIS_URL"
+        }
+        TlsCause::NotTls => "use redis:// for a port without TLS",
+        _ => "the TLS handshake failed",
+    }
+}
+
+fn advice(server: &ConnectionInfo, error: &RedisError) -> &'static str {
     let text = error.to_string();
-    let has_tls = matches!(server.addr(), ConnectionAddr::TcpTls { .. });
     let says = |words: &[&str]| words.iter().any(|word| text.contains(word));
-    let fault = certificate_fault(&text);
-    let cause = if says(&["not valid for name"]) {
-        "its TLS certificate is not for this host name; use its name in REDIS_URL, or add \
-         sslmode=verify-ca&sslrootcert=FILE there, with that certificate or its private authority in FILE"
-    } else if let Some(fault) = &fault {
-        fault.as_str()
-    } else if error.kind() == ErrorKind::AuthenticationFailed || says(&["WRONGPASS"]) {
+    if error.kind() == ErrorKind::AuthenticationFailed || says(&["WRONGPASS"]) {
         "wrong user or password; correct REDIS_URL, or the password file if you use one"
     } else if says(&["NOAUTH"]) {
         "it requires a password; add it to REDIS_URL, or set JUDGE_RELAY_REDIS_PASSWORD_FILE"
@@ -44,29 +89,22 @@ pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
         "it has no such database number; correct the end of REDIS_URL"
     } else if says(&["No such master"]) {
         "it knows no master of that name; correct REDIS_URL"
-    } else if says(&["certificate expired", "certificate not valid yet"]) {
-        "its TLS certificate is not valid now; have it renewed, or correct this machine's clock"
-    } else if says(&["peer certificate"]) {
-        "its TLS certificate is not trusted; name that certificate or its private authority with sslrootcert in \
-         REDIS_URL or with JUDGE_RELAY_REDIS_CA_FILE, and add sslmode=verify-ca if it is for another host name; also \
-         check that Redis sends its intermediate certificates"
-    } else if says(&["CertificateRequired", "UnknownCA", "BadCertificate"]) {
-        "it requires a client certificate that it trusts; name one with sslcert and sslkey in REDIS_URL"
     } else if says(&["NOPERM", "NoPerm"]) {
         "its ACL forbids a command that the service needs; docs/operating/stores.md lists them"
     } else if error.is_connection_refusal() {
         "nothing listens on that port; start Redis or correct REDIS_URL"
     } else if error.code().is_some() {
         "it refuses the connection"
+    } else if !error.is_io_error() {
+        "its response is unexpected; check that REDIS_URL leads to Redis, and use rediss:// for a port with TLS"
     } else if matches!(server.addr(), ConnectionAddr::Unix(_)) {
         "no answer; if it runs, check the socket's path and permissions, and whether it has reached maxclients"
-    } else if has_tls {
+    } else if has_tls(server) {
         "no answer over TLS; if it runs, check the port, use redis:// for a port without TLS, and add sslcert and sslkey \
          if it requires a client certificate. It may also have reached maxclients"
     } else {
         "no answer; if it runs, check the port, and use rediss:// for a port with TLS"
-    };
-    format!("{}: {cause} ({text})", server.addr())
+    }
 }
 
 impl Streams {

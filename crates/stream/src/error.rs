@@ -1,6 +1,7 @@
-//! Classifies Redis errors by the reaction that they need. It uses the error code, never the text.
+//! Classifies Redis errors by the reaction that they need. It uses their codes, not their messages.
 
 use judge_relay_base::stale_connections::StaleConnectionCheck;
+use judge_relay_base::tls::TlsFailure;
 use judge_relay_protocol::health::HealthCause;
 use redis::{RedisError, RedisResult};
 
@@ -17,7 +18,7 @@ const NO_GROUP: &str = "NOGROUP";
 #[derive(Debug, thiserror::Error)]
 pub enum StreamError {
     /// Redis did not answer, or refused for a reason of its own. It may have happened; try again later.
-    #[error("Redis is unavailable: {message}")]
+    #[error("{}", worded(*cause, message))]
     Unavailable {
         /// What the status reports.
         cause: HealthCause,
@@ -31,10 +32,25 @@ pub enum StreamError {
     Full(String),
 }
 
+fn worded(cause: HealthCause, message: &str) -> String {
+    match cause.is_response() {
+        true => format!("Redis error: {message}"),
+        false => format!("Redis is unavailable: {message}"),
+    }
+}
+
 impl StreamError {
     /// There is no connection, or no answer.
     pub fn unreachable(message: impl Into<String>) -> StreamError {
         StreamError::Unavailable { cause: HealthCause::RedisUnreachable, message: message.into() }
+    }
+
+    /// What the status reports.
+    pub const fn cause(&self) -> HealthCause {
+        match self {
+            StreamError::Unavailable { cause, .. } => *cause,
+            StreamError::Missing(_) | StreamError::Full(_) => HealthCause::RedisError,
+        }
     }
 }
 
@@ -78,6 +94,7 @@ pub(super) fn cause_of(error: &RedisError) -> HealthCause {
     match error.code().or_else(|| Some(of_pipeline.as_deref()?.first()?.1.code())) {
         Some("OOM") => HealthCause::RedisFull,
         Some("READONLY" | "MASTERDOWN" | "NOREPLICAS" | "MISCONF" | "NOPERM") => HealthCause::RedisReadOnly,
-        _ => HealthCause::RedisUnreachable,
+        None if error.is_io_error() && TlsFailure::of(&error.to_string()).is_none() => HealthCause::RedisUnreachable,
+        _ => HealthCause::RedisError,
     }
 }

@@ -46,7 +46,8 @@ impl Streams {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         if is_other(&mut connection, history).await? {
-            return Err(StreamError::unreachable("its master has just changed"));
+            let message = "its master has just changed".to_owned();
+            return Err(StreamError::Unavailable { cause: HealthCause::RedisError, message });
         }
         let mut pipeline = redis::pipe();
         for (id, _) in rows {

@@ -14,7 +14,7 @@ use redis::aio::MultiplexedConnection;
 use tokio::sync::Mutex;
 
 use super::address::{Address, with_password};
-use super::diagnosis::explain;
+use super::diagnosis::ConnectFailure;
 use super::transport::{self, Driver};
 
 /// After an answer, the next is waited for this long.
@@ -34,7 +34,7 @@ impl Sentinels {
         name: &str,
         address: &Address,
         dns: &Dns,
-    ) -> Result<Master, String> {
+    ) -> Result<Master, ConnectFailure> {
         let ask = |at: usize| self.ask(at, &all[at], name, address, dns);
         let mut asking: FuturesUnordered<_> = (0..all.len()).map(ask).collect();
         let (mut answers, mut failures) = (Vec::new(), Vec::new());
@@ -46,11 +46,11 @@ impl Sentinels {
             };
             match next {
                 Some(Ok(answer)) => answers.push(answer),
-                Some(Err(failure)) => failures.push(format!("Sentinel {failure}")),
+                Some(Err(failure)) => failures.push(failure),
                 None => break,
             }
         }
-        answers.into_iter().max().map(|(_, master)| master).ok_or_else(|| failures.join("; "))
+        answers.into_iter().max().map(|(_, master)| master).ok_or_else(|| combined(&failures))
     }
 
     /// The configuration's epoch, which rises with every failover, and the master.
@@ -61,15 +61,16 @@ impl Sentinels {
         name: &str,
         address: &Address,
         dns: &Dns,
-    ) -> Result<(u64, Master), String> {
-        let explained = |error| explain(sentinel, &error);
+    ) -> Result<(u64, Master), ConnectFailure> {
+        let explained = |error| ConnectFailure::of(sentinel, &error);
         // It is put back only after it has answered.
         let open = self.0.lock().await.remove(&at);
         let (mut connection, driver) = match open {
             Some(open) => open,
             None => {
-                let sentinel = with_password(sentinel.clone(), address.sentinel_password_file.as_ref())?;
-                let addresses = transport::look_up(&sentinel, dns).await?;
+                let sentinel = with_password(sentinel.clone(), address.sentinel_password_file.as_ref());
+                let sentinel = sentinel.map_err(ConnectFailure::unusable)?;
+                let addresses = transport::look_up(&sentinel, dns).await.map_err(ConnectFailure::unreachable)?;
                 transport::connect(&sentinel, &addresses, &address.tls).await.map_err(explained)?
             }
         };
@@ -80,5 +81,15 @@ impl Sentinels {
             questions.query_async(&mut connection).await.map_err(explained)?;
         self.0.lock().await.insert(at, (connection, driver));
         Ok((state.get("config-epoch").and_then(|epoch| epoch.parse().ok()).unwrap_or_default(), master))
+    }
+}
+
+/// The Sentinels count as unreachable only if none of them responded.
+fn combined(failures: &[ConnectFailure]) -> ConnectFailure {
+    let messages: Vec<String> = failures.iter().map(|failure| format!("Sentinel {}", failure.message)).collect();
+    if failures.iter().any(|failure| failure.cause.is_response()) {
+        ConnectFailure::unusable(messages.join("; "))
+    } else {
+        ConnectFailure::unreachable(messages.join("; "))
     }
 }

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use judge_relay_base::telemetry::{METRICS, by_label};
+use judge_relay_operations::delivery::database_disk;
 use judge_relay_operations::recovery::watermark_feed::{Feed, FeedWatch};
 use judge_relay_protocol::health::{HealthCause, StoreFault};
 use judge_relay_store::Pool;
@@ -83,6 +84,7 @@ pub(crate) async fn report_during_start(engine: &Engine) -> std::convert::Infall
 async fn probe_postgres(pool: &Pool) -> Option<StoreFault> {
     let probe = async {
         match health_checks::write_blocker(pool).await? {
+            None if database_disk::is_full() => Ok(Some(HealthCause::PostgresDiskFull)),
             None => health_checks::try_inserts(pool).await.map(|()| None),
             cause => Ok(cause),
         }

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
+use judge_relay_base::disk::DiskUsage;
 use judge_relay_base::telemetry::{METRICS, Metrics};
 use judge_relay_store::reports::storage;
 use judge_relay_store::{Pool, StoreResult};
@@ -39,14 +40,10 @@ impl Periodic for StorageMonitor {
     }
 }
 
-/// Counts as `df` does: the blocks that are reserved for root are not part of the capacity.
 async fn record_disk(pool: &Pool, path: &Path) -> anyhow::Result<()> {
-    let disk = rustix::fs::statvfs(path).context("JUDGE_RELAY_DATABASE_DISK_PATH cannot be measured")?;
-    let used = disk.f_blocks.saturating_sub(disk.f_bfree) * disk.f_frsize;
-    let capacity = used + disk.f_bavail * disk.f_frsize;
-    // A file system without a limit reports no blocks.
-    if capacity > 0 {
-        storage::record_disk(pool, used.try_into()?, capacity.try_into()?).await?;
+    let usage = DiskUsage::of(path).context("JUDGE_RELAY_DATABASE_DISK_PATH cannot be measured")?;
+    if let Some(DiskUsage { used_bytes, free_bytes }) = usage {
+        storage::record_disk(pool, used_bytes.try_into()?, (used_bytes + free_bytes).try_into()?).await?;
     }
     Ok(())
 }

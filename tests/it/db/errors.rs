@@ -1,6 +1,8 @@
 //! PostgreSQL's errors reach the service with their code, and the code decides their class.
 
+use diesel::result::Error;
 use diesel_async::SimpleAsyncConnection;
+use judge_relay_protocol::health::HealthCause;
 use judge_relay_store::StoreError;
 
 use crate::harness::database::TestDatabase;
@@ -32,5 +34,15 @@ async fn the_code_decides_the_class_whatever_the_message_says() {
             StoreError::Temporary { sqlstate, .. } => format!("{sqlstate} of some rows"),
         };
         assert_eq!(class, expected, "{sql}: {error}");
+    }
+}
+
+#[test]
+fn an_unknown_error_is_retried_and_is_no_outage_of_the_network() {
+    for error in [Error::NotFound, Error::AlreadyInTransaction] {
+        let error = StoreError::from(error);
+        assert!(error.is_outage(), "{error} must park nothing");
+        assert_eq!(error.cause(), HealthCause::PostgresError);
+        assert!(error.to_string().starts_with("PostgreSQL error: "), "{error}");
     }
 }

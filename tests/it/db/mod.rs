@@ -4,6 +4,7 @@ mod connections;
 mod errors;
 mod growth;
 pub mod migrations;
+mod missing_rows;
 mod new_tables;
 mod page_room;
 mod pool;

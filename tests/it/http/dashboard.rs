@@ -320,12 +320,20 @@ async fn viewers_see_no_source_no_payload_and_no_button() {
 }
 
 #[actix::test]
+async fn cookies_of_other_applications_can_have_any_encoding() {
+    let scene = scene().await;
+    let session = scene.session(OPERATOR).await;
+    let answer = scene.page(&format!("name=Søren; {session}; 名字=李"), "lanes").await;
+    assert_eq!(answer.status, 200, "{}", answer.text);
+}
+
+#[actix::test]
 async fn without_postgresql_the_page_says_so() {
     let scene = api_without_stores().await;
     let session = scene.session(ADMIN).await;
     let answer = scene.page(&session, "").await;
     assert_eq!(answer.status, 503, "{}", answer.text);
-    assert!(answer.text.contains("PostgreSQL does not answer") && !answer.text.contains("secret-"), "{}", answer.text);
+    assert!(answer.text.contains("use PostgreSQL right now") && !answer.text.contains("secret-"), "{}", answer.text);
 }
 
 #[actix::test]

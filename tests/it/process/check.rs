@@ -70,6 +70,25 @@ async fn a_working_configuration_passes_and_each_wrong_value_is_named() {
 }
 
 #[actix::test]
+async fn an_emptied_table_is_named() {
+    let service = TestApp::builder().without_actors().await;
+    let database = TestDatabase::fresh().await;
+    for table in ["event_log_start", "__diesel_schema_migrations"] {
+        database.execute(&format!("truncate {table}")).await;
+        let failure = fails(&service, &[("DATABASE_URL", &database.stores.database_url)], "tables", table);
+        assert!(failure.contains("truncated") && failure.contains("backup"), "{failure}");
+    }
+}
+
+#[actix::test]
+async fn a_judge_that_responds_without_tls_is_not_called_unreachable() {
+    let service = TestApp::builder().serve().await;
+    let url = service.fake().base_url().replace("http:", "https:");
+    let failure = fails(&service, &[("HENG_BASE_URL", &url)], "controller", "doesn't use TLS on this port");
+    assert!(!failure.contains("can be reached"), "{failure}");
+}
+
+#[actix::test]
 async fn a_role_that_cannot_migrate_gets_a_command_that_helps() {
     let service = TestApp::builder().without_actors().await;
     let postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();

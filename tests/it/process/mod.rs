@@ -8,6 +8,7 @@ mod configuration;
 mod control_characters;
 pub mod demo;
 mod drain;
+mod full_disk;
 mod idle;
 mod inherited_files;
 mod limits;

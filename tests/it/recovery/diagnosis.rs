@@ -10,7 +10,7 @@ use judge_relay_stream::Position;
 use serde_json::{Value, json};
 
 use super::{command, replica, until_contains};
-use crate::harness::app::{InProcess, Processes, TestApp};
+use crate::harness::app::{Answer, InProcess, Processes, TestApp};
 use crate::harness::database::{connect, pool, rows, until};
 use crate::harness::process::PRODUCTION_TIMEOUTS;
 use crate::harness::wait::until_equal;
@@ -55,11 +55,15 @@ impl DrillEnvironment {
     }
 
     async fn submit(&self) -> u16 {
+        self.submission_response().await.status
+    }
+
+    async fn submission_response(&self) -> Answer {
         let body =
             json!({"problem_id": "p", "user_id": "u", "request": crate::delivery::journey::request("// verdict: ac")});
         let key = uuid::Uuid::new_v4().to_string();
         let headers = [("Idempotency-Key", &*key), ("Content-Type", "application/json")];
-        self.service.send("POST", "/v1/submissions", ADMIN_TOKEN, &headers, &body.to_string()).await.status
+        self.service.send("POST", "/v1/submissions", ADMIN_TOKEN, &headers, &body.to_string()).await
     }
 
     /// Waits until metrics, API and command all name this cause. Returns the command's text.
@@ -124,7 +128,16 @@ async fn refusals_and_a_full_redis_are_named_while_postgresql_answers() {
         "{log}"
     );
 
-    // No probe finds this one.
+    // No probe finds these.
+    let full_disk = "create function fail() returns trigger language plpgsql as 'begin raise disk_full; end';
+                     create trigger fail before insert on judge_requests execute function fail()";
+    environment.sql(full_disk).await;
+    let refusal = environment.submission_response().await;
+    assert!(refusal.status == 503 && refusal.text.contains("the disk of PostgreSQL is full"), "{refusal:?}");
+    let status = environment.reports("postgres_disk_full").await;
+    assert!(status.contains("Redis is full") && !status.contains("are accepted"), "{status}");
+    environment.sql("drop trigger fail on judge_requests").await;
+
     environment.sql("alter table judge_requests add constraint private_rule check (false) not valid").await;
     assert_eq!(environment.submit().await, 500);
     assert!(environment.reports("postgres_error").await.contains("private_rule"));

@@ -46,7 +46,7 @@ pub async fn case(call: Call<Operate>, path: web::Path<(String, String)>, query:
         (status = 200, description = "The zip", body = inline(ProblemZip), content_type = "application/octet-stream"),
         (status = 404, description = "There is no such problem or version"),
         (status = 409, description = "This replica cannot write temporary files"),
-        (status = 503, description = "PostgreSQL does not answer, or too many uploads and downloads are in progress"),
+        (status = 503, description = "PostgreSQL can't be used, or too many uploads and downloads are in progress"),
     ),
 )]
 pub async fn zip(call: Call<Operate>, id: web::Path<String>, query: QueryString<VersionQuery>) -> Reply {

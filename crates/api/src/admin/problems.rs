@@ -120,7 +120,7 @@ query! {
         (status = 415, description = "The body has a Content-Encoding"),
         (status = 422, description = "The files or the options are refused"),
         (status = 503,
-            description = "PostgreSQL does not answer, or too many uploads are in progress; send it again after \
+            description = "PostgreSQL can't be used, or too many uploads are in progress; send it again after \
                 Retry-After"),
     ),
 )]

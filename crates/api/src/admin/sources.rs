@@ -35,7 +35,7 @@ query! {
         (status = 200, description = "The zip; a later failure breaks the connection", body = inline(SourcesZip),
             content_type = "application/octet-stream"),
         (status = 409, description = "There are too many submissions, or this replica cannot write temporary files"),
-        (status = 503, description = "PostgreSQL does not answer, or too many downloads or reports are in progress"),
+        (status = 503, description = "PostgreSQL can't be used, or too many downloads or reports are in progress"),
     ),
 )]
 pub async fn export(call: Call<Operate>, query: QueryString<(ResultsQuery, ExtentQuery)>) -> Reply {

@@ -29,7 +29,7 @@ pub struct InstanceList {
     get, path = "/v1/admin/streams", tag = "operators",
     responses(
         (status = 200, description = "The streams", body = StreamList),
-        (status = 503, description = "PostgreSQL or Redis does not answer"),
+        (status = 503, description = "PostgreSQL or Redis can't be used"),
     ),
 )]
 pub async fn list(call: Call<ReadStatus>) -> Reply {

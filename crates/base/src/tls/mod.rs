@@ -1,6 +1,7 @@
 //! Verified TLS for every client in the process. There is no switch to turn the verification off.
 
 mod ca_file;
+mod failure;
 mod verifier;
 
 use std::path::{Path, PathBuf};
@@ -9,6 +10,8 @@ use std::sync::{Arc, LazyLock};
 use anyhow::{Context, anyhow, bail};
 use ca_file::CaFile;
 pub use ca_file::certificates;
+use failure::SUPPORTED;
+pub use failure::{TlsCause, TlsFailure, with_hangup_hint};
 use rustls::client::{Resumption, WantsClientCert};
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::PrivateKeyDer;
@@ -21,20 +24,6 @@ static SYSTEM_ROOTS: LazyLock<RootCertStore> = LazyLock::new(|| {
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     roots
 });
-
-/// How to make a certificate that every client of this process accepts.
-const NEW_CERTIFICATE: &str = "make a new one with `openssl req -x509 -key NAME.key -out NAME.crt -days 365 -subj /CN=NAME \
-     -addext subjectAltName=DNS:NAME -addext basicConstraints=CA:FALSE`, and add `-CA ca.crt -CAkey ca.key` unless it is self-signed";
-
-/// The fault and its fix, if an error of rustls is about a kind of certificate that only OpenSSL's clients accept.
-pub fn certificate_fault(error: &str) -> Option<String> {
-    let faults = [
-        ("UnsupportedCertVersion", "has X.509 version 1, but version 3 is required"),
-        ("not valid for any names", "has no subjectAltName, and its common name does not count"),
-    ];
-    let (_, fault) = faults.into_iter().find(|(words, _)| error.contains(words))?;
-    Some(format!("the certificate {fault}; {NEW_CERTIFICATE}"))
-}
 
 /// Trusts the system's certificate authorities and, if given, the authorities and server certificates of a PEM file.
 /// Each new connection reads that file again.
@@ -105,9 +94,9 @@ impl StoreTls {
         let key = PrivateKeyDer::from_pem_file(key)
             .ok()
             .with_context(|| format!("sslkey: {} must be a readable, unencrypted PEM key", key.display()))?;
-        builder.with_client_auth_cert(chain, key).map_err(|error| match certificate_fault(&error.to_string()) {
-            Some(fault) => anyhow!("sslcert: {fault}"),
-            None => anyhow!("sslcert and sslkey cannot be used together: {error}"),
+        builder.with_client_auth_cert(chain, key).map_err(|error| match TlsFailure::of(&error.to_string()) {
+            Some(failure) => anyhow!("sslcert: {failure}"),
+            None => anyhow!("sslcert and sslkey cannot be used together: {error}. {SUPPORTED}"),
         })
     }
 }

@@ -3,6 +3,7 @@
 use judge_relay_api::auth::Permission;
 use judge_relay_api::error::ApiError;
 use judge_relay_operations::InvalidField;
+use judge_relay_operations::reports::status::code_of;
 use maud::{Markup, html};
 
 use super::{
@@ -70,14 +71,15 @@ fn wrong_filters(context: &PageContext, mistakes: &[InvalidField]) -> Markup {
 /// Shows an API error with advice.
 pub(crate) fn problem(preferences: &Preferences, page: &str, error: &ApiError) -> Markup {
     let details = error.problem_details();
-    let advice = match error {
-        ApiError::StoreUnavailable => Some(L::StoreIsAway),
-        _ => None,
-    };
     html! {
         section.sheet role="alert" data-status=(details.status) {
             h1 { (preferences.message(&details.title)) }
-            p { @if let Some(advice) = advice { (preferences.label(advice)) } @else { (with_code(&preferences.message(&details.detail))) } }
+            @if let ApiError::StoreUnavailable(cause) = error {
+                p { (preferences.text(code_of(*cause))) }
+                p { (preferences.label(L::StoreIsAway)) }
+            } @else {
+                p { (with_code(&preferences.message(&details.detail))) }
+            }
             @if !details.problems.is_empty() {
                 ul { @for problem in &details.problems { li { span.code { (problem.path) } " " (with_code(&preferences.message(&problem.rule))) } } }
             }

@@ -23,34 +23,44 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
             "PostgreSQL 或其连接池无法提供更多连接",
             "请关闭其他客户端的连接，或提高 `max_connections` 或该角色的连接上限。如果使用连接池，请调大池的大小，并确认它能连上 PostgreSQL。",
         ],
-        PostgresDenied => {
-            ["PostgreSQL 拒绝访问", "请检查 `DATABASE_URL` 中的用户名、密码和 TLS 设置，以及该角色的权限。"]
+        PostgresDenied => [
+            "PostgreSQL 拒绝访问，或 TLS 握手失败",
+            "请检查 `DATABASE_URL` 中的用户名、密码和 TLS 设置，以及该角色的权限。",
+        ],
+        PostgresUnreachable => {
+            ["无法连接 PostgreSQL", "请检查服务器、网络和 `DATABASE_URL`。评测结果暂存于 Redis 或评测后端。"]
         }
-        PostgresUnreachable => ["无法连接 PostgreSQL", "请检查服务器、网络和 `DATABASE_URL`。评测结果暂存于 Redis。"],
+        PostgresRestarting => [
+            "PostgreSQL 正在启动、关闭或断开连接",
+            "这通常只需几秒，但崩溃恢复可能需要几分钟。如果一直持续，请查看 PostgreSQL 的日志。",
+        ],
         PostgresSlow => ["PostgreSQL 未能及时响应", "请检查服务器是否挂起或过载，并在 `pg_stat_activity` 中查看锁。"],
         PostgresError => [
             "PostgreSQL 报告了错误",
-            "`judge-relay status` 和日志会显示该错误。请检查迁移，以及表上新增的触发器或约束。",
+            "`judge-relay status` 和日志会显示该错误。如果错误与某个表有关，请运行 `judge-relay check`，并检查是否有人添加了触发器或约束。",
         ],
+        RowsMissing => {
+            ["服务所需的表已被清空", "`judge-relay status` 和 `judge-relay check` 会列出相关的表和修复方法。"]
+        }
         Overloaded => [
             wording(T::CauseOverloaded)[0],
             "副本会尽其写入能力接受提交，其余的由客户端重试。日志中写明了达到的限额。请找出发送过多的客户端，或为 PostgreSQL 增加处理器时间或更快的磁盘。只有 PostgreSQL 尚有余力时，增加副本才有帮助。",
         ],
         ReadsOverloaded => [
             wording(T::CauseOverloaded)[0],
-            "提交和评测结果不受影响。日志中写明了达到的限额。请让客户端等待评测结果而不是轮询，调高 JUDGE_RELAY_DATABASE_CONNECTIONS 或日志中的限额，或增加副本。",
+            "日志中写明了达到的限额，该限额不适用于提交和评测结果。请让客户端等待评测结果而不是轮询，调高 JUDGE_RELAY_DATABASE_CONNECTIONS 或日志中的限额，或增加副本。",
         ],
         Internal => ["服务出现内部错误", "该副本的日志中有错误信息。"],
-        RedisFull => [
-            "Redis 内存已满",
-            "请提高 maxmemory，或降低 `JUDGE_RELAY_EVENTS_AGE_MS`。提交仍会被接收，并在 PostgreSQL 中等待。",
-        ],
+        RedisFull => {
+            ["Redis 内存已满", "请提高 maxmemory，或降低 `JUDGE_RELAY_EVENTS_AGE_MS`。排队的工作在 PostgreSQL 中等待。"]
+        }
         RedisReadOnly => [
             "Redis 不接受写入",
-            "请确认它是主节点、副本数量足够、磁盘可写，且 ACL 允许本服务的命令。提交仍会被接收，并在 PostgreSQL 中等待。",
+            "请确认它是主节点、副本数量足够、磁盘可写，且 ACL 允许本服务的命令。排队的工作在 PostgreSQL 中等待。",
         ],
-        RedisUnreachable => {
-            ["无法连接 Redis", "请检查服务器、网络和 `REDIS_URL`。提交仍会被接收，并在 PostgreSQL 中等待。"]
+        RedisUnreachable => ["无法连接 Redis", "请检查服务器、网络和 `REDIS_URL`。排队的工作在 PostgreSQL 中等待。"],
+        RedisError => {
+            ["Redis 拒绝连接或报告了错误", "`judge-relay status` 和日志会显示该错误。排队的工作在 PostgreSQL 中等待。"]
         }
         DnsFailing => [
             "PostgreSQL 或 Redis 主机名的 DNS 解析缓慢或失败",
@@ -112,7 +122,7 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         ],
         ReplicaBlocked => ["评测后端拒绝来自 {} 的请求：{}", "请将此副本的配置和网络与其他副本对比。"],
         ActorFailing => ["执行者 {}（{}）无法正常工作：{}", "它会自动重试。错误信息说明了它在等待什么。"],
-        GaugesMissing => ["部分数据无法读取", "PostgreSQL 或 Redis 没有响应采集器。未知数据显示为短横线。"],
+        GaugesMissing => ["部分数据无法读取", "采集器无法从 PostgreSQL 或 Redis 读取它们。未知数据显示为短横线。"],
         ControllerUnreachable => {
             ["评测后端已有 {} 无法连接：{}", "请检查网络和 `HENG_BASE_URL`。在此期间提交会等待，且不计入尝试次数。"]
         }
@@ -126,7 +136,7 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         ],
         ObserverFailing => [
             "无法读取评测后端的状态：{}",
-            "评测仍会继续，但丢失的任务会更晚被发现。若使用 heng-controller，请检查 `HENG_OBSERVER_AK` 和 `HENG_OBSERVER_SK`。",
+            "评测不依赖于它，但丢失的任务会更晚被发现。若使用 heng-controller，请检查 `HENG_OBSERVER_AK` 和 `HENG_OBSERVER_SK`。",
         ],
         JudgerFrozen => {
             ["评测机已卡死或断开，无法给出状态：{}", "请检查其进程、主机和网络；若已卡死，请重启。在此期间提交会等待。"]
@@ -170,13 +180,13 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
             "出结果会变慢。请启动或修复它们。如果是有意移除的，此提醒会在最后一次掉线的一小时后消失。",
         ],
         SandboxFailing => {
-            ["沙箱 {} 不接收任务：{}", "请排除这一故障。恢复后评测机会自动再次使用该沙箱，期间任务由其他沙箱承担。"]
+            ["沙箱 {} 不接收任务：{}", "请排除这一故障。恢复后评测机会自动再次使用该沙箱，期间任务由正常的沙箱承担。"]
         }
         SandboxWarning => ["沙箱 {} 需要调整：{}", "它仍会接收任务。配置方法见 docs/reference/sandbox.md。"],
         LanguageFailing => ["沙箱 {} 无法评测 {}：{}", "请在其主机上安装编译器，并挂载编译器所需的目录。"],
         LanguageWaiting => [
             "没有可用的沙箱支持语言 {}；等待的任务：{}{}",
-            "请修复支持该语言的沙箱，或在更多沙箱中安装该语言。其他语言照常评测。",
+            "请修复支持该语言的沙箱，或在更多沙箱中安装该语言。这不会拖慢其他语言。",
         ],
         LanguageUnknown => [
             "因评测机不提供其语言而搁置的提交：{}",
@@ -204,7 +214,7 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         }
         LinkFull => [
             "评测机到沙箱的网络带宽已满；等待带宽的任务：{}",
-            "增加槽位无济于事。请为评测机提供更快的网络，并检查其 CPU。请确认沙箱中有 `sha256sum`，且其缓存能容纳所有在用的测试数据。文件较小的任务照常评测。",
+            "增加槽位无济于事。请为评测机提供更快的网络，并检查其 CPU。请确认沙箱中有 `sha256sum`，且其缓存能容纳所有在用的测试数据。这不会拖慢文件较小的任务。",
         ],
         RejudgeCancelled => [
             "被客户端取消的重判：{} 个。重新执行：{}",

@@ -112,6 +112,8 @@ impl From<ExchangeError> for Unanswered {
     fn from(error: ExchangeError) -> Unanswered {
         match error {
             ExchangeError::Invalid(why) | ExchangeError::NoConnection(why) => Unanswered::NoConnection(why),
+            ExchangeError::Tls(_) => Unanswered::NoConnection(error.to_string()),
+            ExchangeError::NotHttp(_) => Unanswered::NoAnswer(error.to_string()),
             ExchangeError::Broken(why) => Unanswered::NoAnswer(why),
             ExchangeError::TimedOut(limit) => Unanswered::NoAnswer(format!("none within {limit:?}")),
         }

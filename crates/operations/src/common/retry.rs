@@ -13,17 +13,15 @@ const EXPLAIN_AFTER: Duration = Duration::from_secs(15);
 /// A wait ends with PostgreSQL's error when no poll has succeeded for so long.
 const OUTAGE_MAX: Duration = Duration::from_secs(60);
 
-/// Retries a few times while PostgreSQL does not answer. Only for idempotent work.
+/// Retries a few times while PostgreSQL fails. Only for idempotent work.
 pub async fn again<T>(work: impl AsyncFn() -> StoreResult<T>) -> StoreResult<T> {
     const TRIES: u32 = 4;
     const PAUSE: Duration = Duration::from_millis(500);
     let mut tries = 1;
     loop {
         match work().await {
-            Err(StoreError::Unavailable { message: why, .. } | StoreError::Temporary { message: why, .. })
-                if tries < TRIES =>
-            {
-                log::warn!("PostgreSQL does not answer, retrying: {why}");
+            Err(error @ (StoreError::Unavailable { .. } | StoreError::Temporary { .. })) if tries < TRIES => {
+                log::warn!("retrying: {error}");
                 sleep(PAUSE * tries).await;
                 tries += 1;
             }

@@ -10,47 +10,40 @@ use judge_relay_store::{Pool, StoreError};
 use judge_relay_stream::StreamError;
 use tokio::time::Instant;
 
+use super::database_disk;
+
 /// A refused request is reported at least this long.
 const REPORTED_MIN: Duration = Duration::from_secs(30);
 /// And this long if only an accepted submission can show that its cause has ended.
 const REPORTED_MAX: Duration = Duration::from_secs(15 * 60);
 
-/// Causes by the beginning of PostgreSQL's error code.
-const POSTGRES_CODES: [(HealthCause, &[&str]); 6] = [
-    (HealthCause::PostgresReadOnly, &["25006"]),
-    (HealthCause::PostgresDiskFull, &["53100"]),
-    (HealthCause::PostgresConnections, &["53300"]),
-    (HealthCause::PostgresDenied, &["28", "42501"]),
-    (HealthCause::PostgresSlow, &["40P01", "55P03", "57014"]),
-    (HealthCause::PostgresUnreachable, &["57P"]),
-];
-
 /// The cause of an error of this pool.
 pub fn of_postgres(pool: &Pool, error: &StoreError) -> StoreFault {
-    let cause = match error {
-        _ if pool.outdated_server().is_some() => HealthCause::OutdatedServer,
-        StoreError::Unavailable { cause, .. } => *cause,
-        StoreError::Temporary { sqlstate, .. } => {
-            let known = POSTGRES_CODES.iter().find(|(_, codes)| codes.iter().any(|code| sqlstate.starts_with(code)));
-            known.map_or(HealthCause::PostgresError, |(cause, _)| *cause)
-        }
-        StoreError::Refused(_) => HealthCause::PostgresError,
-    };
+    let cause = if pool.outdated_server().is_some() { HealthCause::OutdatedServer } else { cause_of(error) };
     fault(cause, error.message())
+}
+
+/// The error's own cause, unless a full disk is behind it.
+pub fn cause_of(error: &StoreError) -> HealthCause {
+    use HealthCause::*;
+    match error.cause() {
+        PostgresUnreachable | PostgresRestarting if database_disk::explains_crash() => PostgresDiskFull,
+        PostgresError if database_disk::is_full() => PostgresDiskFull,
+        cause => cause,
+    }
 }
 
 /// The cause of an error of Redis.
 pub fn of_redis(error: &StreamError) -> StoreFault {
-    let cause = if let StreamError::Unavailable { cause, .. } = error { *cause } else { HealthCause::RedisUnreachable };
-    fault(cause, &error.to_string())
+    fault(error.cause(), &error.to_string())
 }
 
 fn fault(cause: HealthCause, detail: &str) -> StoreFault {
     StoreFault { cause, detail: Some(judge_relay_base::visible::sanitised(detail)) }
 }
 
-/// Whether the probes report this cause for as long as it lasts. They insert no row, so they miss a full disk or a
-/// trigger that fails.
+/// Whether the probes report this cause for as long as it lasts. They insert no row, so they miss a full disk on
+/// another machine, or a trigger that fails.
 const fn is_found_by_probes(cause: HealthCause) -> bool {
     !matches!(
         cause,

@@ -1,5 +1,6 @@
 //! Taking submissions, and what decides whether they reach the judge.
 
+pub mod database_disk;
 pub mod health;
 pub mod lanes;
 pub mod languages;

@@ -24,8 +24,10 @@ pub enum Answer {
     Accepted,
     /// Any other status arrived.
     Rejected(Response),
-    /// The request never left: no connection, or an invalid header or URL.
+    /// The request never left, because there was no connection.
     NotSent(String),
+    /// No job was created, and a setting is to blame: the TLS handshake failed, or a header or the URL is invalid.
+    Misconfigured(String),
     /// It was sent, and no answer arrived.
     Unknown {
         /// What happened.
@@ -173,7 +175,7 @@ impl Answer {
         match self {
             Answer::Accepted => Some(201),
             Answer::Rejected(response) => Some(response.status),
-            Answer::NotSent(_) | Answer::Unknown { .. } => None,
+            Answer::NotSent(_) | Answer::Misconfigured(_) | Answer::Unknown { .. } => None,
         }
     }
 
@@ -187,7 +189,7 @@ impl Answer {
         match self {
             Answer::Accepted | Answer::Rejected(Response { status: 400 | 413 | DEFERRED, .. }) => None,
             Answer::Rejected(Response { status, .. }) => Some(format!("the POST of a job gets the status {status}")),
-            Answer::NotSent(why) | Answer::Unknown { why, .. } => Some(why.clone()),
+            Answer::NotSent(why) | Answer::Misconfigured(why) | Answer::Unknown { why, .. } => Some(why.clone()),
         }
     }
 
@@ -214,7 +216,7 @@ impl Answer {
     /// The fault that this answer to a job shows without a check: no submission can have caused it.
     pub fn evident_fault(&self) -> Option<RequestFault> {
         match self {
-            Answer::NotSent(_) => self.fault_of_check(),
+            Answer::NotSent(_) | Answer::Misconfigured(_) => self.fault_of_check(),
             Answer::Rejected(Response { status: 429, .. } | Response { status: 503, retry_after: Some(_), .. }) => {
                 self.fault_of_check()
             }
@@ -237,6 +239,11 @@ impl Answer {
         let rejecting = |cause: &str| RequestFault::new(Availability::Rejecting, cause);
         let response = match self {
             Answer::NotSent(why) | Answer::Unknown { why, .. } => return Some(unreachable(why)),
+            Answer::Misconfigured(why) => {
+                let advice = "Check HENG_BASE_URL, HENG_CA_FILE and the judge's TLS settings";
+                let fault = rejecting(&format!("no usable connection. {advice}"));
+                return Some(fault.quoting(&format!("{why}. {advice}")));
+            }
             Answer::Accepted => {
                 return Some(rejecting("201 for an empty request: HENG_BASE_URL does not lead to a judge"));
             }
@@ -272,7 +279,7 @@ impl Answer {
         }
         match self {
             Answer::Accepted => SendOutcome::Accepted,
-            Answer::NotSent(why) => SendOutcome::Unavailable(why),
+            Answer::NotSent(why) | Answer::Misconfigured(why) => SendOutcome::Unavailable(why),
             Answer::Unknown { why, .. } => SendOutcome::Unknown(why),
             Answer::Rejected(response)
                 if response.status == 400 && response.refusal_code() == RefusalCode::LanguageNotOffered =>

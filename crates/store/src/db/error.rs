@@ -18,11 +18,24 @@ const FOLLOWS_ANOTHER_ERROR: &str = "25P02";
 /// The constraint that `link_problem_version()` names in its errors.
 const PROBLEM_TRIGGER: &str = "judge_requests_linked";
 
+const MISSING_ROW: &str = "a row that the service needs is missing, so its table was probably truncated or is hidden by \
+    row-level security; `judge-relay check` names the table";
+
+/// Causes by the beginning of PostgreSQL's error code.
+const CAUSES: [(HealthCause, &[&str]); 6] = [
+    (HealthCause::PostgresReadOnly, &["25006"]),
+    (HealthCause::PostgresDiskFull, &["53100"]),
+    (HealthCause::PostgresConnections, &["53300"]),
+    (HealthCause::PostgresDenied, &["28", "42501"]),
+    (HealthCause::PostgresSlow, &["40P01", "55P03", "57014"]),
+    (HealthCause::PostgresRestarting, &["57P"]),
+];
+
 /// Why a statement or transaction failed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum StoreError {
-    /// PostgreSQL was not reached, or its answer was lost. The outcome is unknown; retry.
-    #[error("PostgreSQL is unavailable: {message}")]
+    /// There was no usable connection, or the response was lost or unexpected. The outcome is unknown; retry.
+    #[error("{}", worded(*cause, message))]
     Unavailable {
         /// What the status reports.
         cause: HealthCause,
@@ -30,7 +43,7 @@ pub enum StoreError {
         message: String,
     },
     /// PostgreSQL refused because of its own state: a lock, a full disk, a shutdown, a missing privilege. Retry.
-    #[error("PostgreSQL is unavailable: {message}")]
+    #[error("PostgreSQL error: {message}")]
     Temporary {
         /// PostgreSQL's error code.
         sqlstate: String,
@@ -62,6 +75,13 @@ pub enum OwnRule {
     HandedOver,
 }
 
+fn worded(cause: HealthCause, message: &str) -> String {
+    match cause.is_response() {
+        true => format!("PostgreSQL error: {message}"),
+        false => format!("PostgreSQL is unavailable: {message}"),
+    }
+}
+
 impl StoreError {
     /// The data is at fault.
     pub fn refused(message: String) -> StoreError {
@@ -71,6 +91,11 @@ impl StoreError {
     /// There is no connection, or it has ended.
     pub fn unreachable(message: impl Into<String>) -> StoreError {
         StoreError::Unavailable { cause: HealthCause::PostgresUnreachable, message: message.into() }
+    }
+
+    /// PostgreSQL responded, but not as expected. No submission is to blame, so the work is retried.
+    pub fn unexpected(message: impl Into<String>) -> StoreError {
+        StoreError::Unavailable { cause: HealthCause::PostgresError, message: message.into() }
     }
 
     /// The caller stopped waiting for an answer after `limit`.
@@ -106,7 +131,19 @@ impl StoreError {
         StoreError::Temporary { sqlstate: TIMED_OUT.to_owned(), message }
     }
 
-    /// The cause, without the class.
+    /// What the status reports.
+    pub fn cause(&self) -> HealthCause {
+        match self {
+            StoreError::Unavailable { cause, .. } => *cause,
+            StoreError::Temporary { sqlstate, .. } => {
+                let known = CAUSES.iter().find(|(_, codes)| codes.iter().any(|code| sqlstate.starts_with(code)));
+                known.map_or(HealthCause::PostgresError, |(cause, _)| *cause)
+            }
+            StoreError::Refused(_) => HealthCause::PostgresError,
+        }
+    }
+
+    /// The text, without the class.
     pub fn message(&self) -> &str {
         let (StoreError::Unavailable { message, .. }
         | StoreError::Temporary { message, .. }
@@ -151,7 +188,12 @@ impl From<Error> for StoreError {
             Error::SerializationError(_) | Error::DeserializationError(_) | Error::QueryBuilderError(_) => {
                 return StoreError::refused(error.to_string());
             }
-            _ => return StoreError::unreachable(error.to_string()),
+            Error::NotFound => return StoreError::unexpected(MISSING_ROW),
+            // A rollback fails if the connection is lost.
+            Error::RollbackErrorOnCommit { .. } | Error::BrokenTransactionManager => {
+                return StoreError::unreachable(error.to_string());
+            }
+            _ => return StoreError::unexpected(error.to_string()),
         };
         if matches!(kind, DatabaseErrorKind::ReadOnlyTransaction) {
             pool::NO_WRITES.note();

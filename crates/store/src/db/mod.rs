@@ -18,6 +18,7 @@ pub mod hidden_tenant;
 pub mod known_tenants;
 pub mod locks;
 pub mod migrations;
+pub mod missing_rows;
 pub mod new_tables;
 pub(crate) mod or_unknown;
 pub mod pool;

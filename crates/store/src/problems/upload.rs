@@ -102,7 +102,7 @@ pub(super) async fn link_files(connection: &mut AsyncPgConnection, version: &Ver
     let linked = sql_file!("link_files.sql", version = version.id, owner, hashes = &hashes).execute(connection).await?;
     if linked < hashes.len() {
         // After a failover that lost chunks, or an upload that took more than a day. The next upload stores them again.
-        return Err(StoreError::unreachable("it has lost a part of the uploaded files; upload again"));
+        return Err(StoreError::unexpected("it has lost a part of the uploaded files; upload again"));
     }
     Ok(())
 }

@@ -8,8 +8,11 @@ use chrono::{DateTime, Utc};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Incoming;
 use hyper::header::{CONTENT_TYPE, LOCATION, RETRY_AFTER, USER_AGENT};
+use judge_relay_base::tls::TlsCause;
 use judge_relay_base::visible;
-use judge_relay_http_client::{HttpClient, NoAddress, RequestError, Resolver, http_client, peer_of, root_cause};
+use judge_relay_http_client::{
+    ExchangeError, HttpClient, NoAddress, RequestError, Resolver, http_client, peer_of, root_cause,
+};
 use judge_relay_protocol::webhook::address::{AddressPolicy, is_public};
 use judge_relay_protocol::webhook::delivery::{DeliveryOutcome, retry_after};
 use judge_relay_store::events::webhooks::WebhookAttempt;
@@ -19,7 +22,9 @@ use tokio::time::Instant;
 
 /// So much of a failed answer is kept, of its body and of its `Location`.
 const BODY_BYTES_KEPT: usize = 256;
-/// The rest is read only to reuse the connection, and only within these limits.
+/// An error is cut after this many characters, because it can quote the receiver's certificate. Our advice fits.
+const ERROR_CHARS_MAX: usize = 600;
+/// The rest of a body is read only to reuse the connection, and only within these limits.
 const BODY_BYTES_MAX: usize = 64 * 1024;
 const BODY_WAIT: Duration = Duration::from_millis(200);
 /// The body of a failure tells its cause, which is worth a longer wait.
@@ -59,8 +64,7 @@ impl Client {
         let posted = catch_item(self.post(request, began)).await;
         let posted = posted.unwrap_or_else(|panic| Err((DeliveryOutcome::NoAnswer, format!("judge-relay {panic}"))));
         let (outcome, attempt) = posted.unwrap_or_else(|(outcome, error)| {
-            let shown: String = visible::line(&error).chars().take(300).collect();
-            (outcome, WebhookAttempt { error: Some(shown + &advice(&error)), ..WebhookAttempt::default() })
+            (outcome, WebhookAttempt { error: Some(visible::line(&error)), ..WebhookAttempt::default() })
         });
         (outcome, WebhookAttempt { at: request.at, duration_ms: began.elapsed().as_millis() as u64, ..attempt })
     }
@@ -126,27 +130,29 @@ fn as_text(bytes: &[u8]) -> String {
     visible::lines(String::from_utf8_lossy(kept).replace("\r\n", "\n").trim_end_matches(char::REPLACEMENT_CHARACTER))
 }
 
-/// What to do about a refused certificate; empty for other errors.
-fn advice(error: &str) -> String {
-    match judge_relay_base::tls::certificate_fault(error) {
-        Some(fault) => format!("; {fault}"),
-        None if ["UnknownIssuer", "CaUsedAsEndEntity"].iter().any(|words| error.contains(words)) => {
-            "; check that the receiver sends its intermediate certificates. If its authority is private, add that, \
-             or the certificate itself if it is self-signed, to JUDGE_RELAY_WEBHOOK_CA_FILE; only setting that \
-             variable needs a restart"
-                .to_owned()
-        }
-        None => String::new(),
-    }
-}
-
 fn failure(error: &RequestError) -> (DeliveryOutcome, String) {
     let cause = root_cause(error);
     if cause.is::<NoAddress>() {
-        (DeliveryOutcome::NotSent, cause.to_string())
-    } else if error.is_connect() {
-        (DeliveryOutcome::NotSent, format!("cannot connect: {cause}"))
-    } else {
-        (DeliveryOutcome::NoAnswer, format!("no valid answer: {cause}"))
+        return (DeliveryOutcome::NotSent, cause.to_string());
+    }
+    let error = ExchangeError::from(error);
+    let shown: String = error.to_string().chars().take(ERROR_CHARS_MAX).collect();
+    match error {
+        ExchangeError::Tls(failure) => (DeliveryOutcome::NotSent, shown + advice(failure.cause)),
+        ExchangeError::NoConnection(_) => (DeliveryOutcome::NotSent, shown),
+        _ => (DeliveryOutcome::NoAnswer, shown),
+    }
+}
+
+/// The fixes that are specific to webhooks.
+const fn advice(cause: TlsCause) -> &'static str {
+    match cause {
+        TlsCause::Untrusted => {
+            "; check that the receiver sends its intermediate certificates. If its authority is private, add that, \
+             or the certificate itself if it is self-signed, to JUDGE_RELAY_WEBHOOK_CA_FILE; only setting that \
+             variable needs a restart"
+        }
+        TlsCause::ClientCertificate => "; webhooks can't send a client certificate, so verify their signature instead",
+        _ => "",
     }
 }

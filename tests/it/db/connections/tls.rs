@@ -16,7 +16,8 @@ use crate::harness::wait::until_contains;
 
 /// `ca` has signed `server`, which is for localhost only. `other` is self-signed, and so is `leaf`, which is no authority. `ca` has
 /// also signed `nameless`, which has only a common name, and `old`, which has version 1 unless OpenSSL is 3.2 or later.
-/// `expired` is like `server`, but valid only in the second in which it was made.
+/// `expired` is like `server`, but valid only in the second in which it was made. `p521` has a key on that
+/// curve, and `sha512` is signed with that digest.
 struct Certificates(TempDir);
 
 impl Certificates {
@@ -28,6 +29,8 @@ impl Certificates {
             make server -CA ca.crt -CAkey ca.key -addext subjectAltName=DNS:localhost -addext basicConstraints=CA:FALSE
             make leaf -addext subjectAltName=DNS:localhost -addext basicConstraints=CA:FALSE
             make nameless -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE
+            make sha512 -sha512 -CA ca.crt -CAkey ca.key -addext subjectAltName=DNS:localhost -addext basicConstraints=CA:FALSE
+            make p521 -pkeyopt ec_paramgen_curve:P-521 -CA ca.crt -CAkey ca.key -addext subjectAltName=DNS:localhost -addext basicConstraints=CA:FALSE
             cp server.key old.key
             openssl req -new -key old.key -subj /CN=localhost | openssl x509 -req -days 2 -CA ca.crt -CAkey ca.key -out old.crt
             cp server.key expired.key
@@ -143,6 +146,8 @@ async fn redis_errors_name_password_tls_port_or_database_number() {
     ];
     let answers = futures_util::future::join_all(cases.iter().map(|(url, words)| redis_answers(url, words))).await;
     assert!(!answers.concat().contains("hunter2"), "{answers:?}");
+    let causes = ["RedisError", "RedisError", "RedisError", "RedisUnreachable"];
+    assert!(answers.iter().zip(causes).all(|(answer, cause)| answer.contains(cause)), "{answers:?}");
 }
 
 #[tokio::test]
@@ -156,6 +161,23 @@ async fn redis_errors_name_the_certificate_that_is_needed() {
     for (name, asks_for_certificate, trusted, words) in cases {
         let (_server, url) = files.redis(name, asks_for_certificate);
         redis_answers(&format!("{url}?sslrootcert={}", files.path(trusted)), words).await;
+    }
+}
+
+#[tokio::test]
+async fn an_unsupported_key_or_signature_is_explained_and_is_no_outage() {
+    let files = Certificates::new();
+    let trusted = files.path("ca.crt");
+    for name in ["p521", "sha512"] {
+        let postgres = files.postgres(name);
+        let url = format!("{}?sslmode=verify-ca&sslrootcert={trusted}&connect_timeout=60", postgres.url());
+        let error = Connector::new(&url).unwrap().single().await.err().unwrap();
+        assert_eq!(error.cause, ConnectCause::Rejected, "{error}");
+        assert!(error.text.contains("P-256 or P-384") && !error.text.contains('['), "{error}");
+
+        let (_redis, url) = files.redis(name, "no");
+        let error = redis_answers(&format!("{url}?sslrootcert={trusted}"), "P-256 or P-384").await;
+        assert!(error.contains("cause: RedisError") && !error.contains('['), "{error}");
     }
 }
 

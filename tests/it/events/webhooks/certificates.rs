@@ -2,13 +2,14 @@
 
 use std::fs;
 use std::io::{self, Read, Write};
-use std::net::TcpListener;
+use std::net::{Shutdown, TcpListener};
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::Arc;
 
 use judge_relay::actors::events::webhook_sender::client::Client;
 use judge_relay_base::tls;
+use judge_relay_protocol::webhook::delivery::DeliveryOutcome;
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
@@ -123,6 +124,27 @@ async fn only_an_authority_vouches_for_others() {
             Ok(()) => assert!(is_trusted, "{listed} vouches for {shown}"),
             Err(error) => assert!(!is_trusted && error.contains("intermediate"), "{shown} with {listed}: {error}"),
         }
+    }
+}
+
+#[actix::test]
+async fn a_receiver_without_a_common_cipher_gets_the_list_of_ours() {
+    const HANDSHAKE_FAILURE: [u8; 7] = [21, 3, 3, 0, 2, 2, 40];
+    let files = Certificates::new();
+    // Some servers send an alert, and others just hang up.
+    for (response, beginning) in [(&HANDSHAKE_FAILURE[..], "the TLS handshake failed"), (&[], "cannot connect")] {
+        let listener = TcpListener::bind("[::1]:0").unwrap();
+        let url = format!("https://{}/", listener.local_addr().unwrap());
+        std::thread::spawn(move || -> io::Result<u64> {
+            let (mut socket, _) = listener.accept()?;
+            socket.write_all(response)?;
+            socket.shutdown(Shutdown::Write)?;
+            io::copy(&mut socket, &mut io::sink())
+        });
+        let (outcome, attempt) = files.client("ca").send(&request_to(url)).await;
+        let error = attempt.error.unwrap();
+        assert!(error.starts_with(beginning) && error.contains("AES-GCM") && error.ends_with("P-521"), "{error}");
+        assert_eq!(outcome, DeliveryOutcome::NotSent);
     }
 }
 

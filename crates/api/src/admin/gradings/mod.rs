@@ -81,7 +81,7 @@ query! {
         (status = 415, description = "The body has a Content-Encoding"),
         (status = 422, description = "The form or the options are refused"),
         (status = 503,
-            description = "PostgreSQL does not answer, or too many gradings are in progress; send it again after \
+            description = "PostgreSQL can't be used, or too many gradings are in progress; send it again after \
                 Retry-After"),
     ),
 )]

@@ -17,6 +17,8 @@ const BLAME: [(Part, &[&str]); 3] = [
         Part::Postgres,
         &[
             "postgres_unreachable",
+            "postgres_restarting",
+            "rows_missing",
             "postgres_read_only",
             "postgres_disk_full",
             "postgres_no_standby",
@@ -29,7 +31,7 @@ const BLAME: [(Part, &[&str]); 3] = [
             "server_barred",
         ],
     ),
-    (Part::Redis, &["redis_unreachable", "redis_full", "redis_read_only"]),
+    (Part::Redis, &["redis_unreachable", "redis_full", "redis_read_only", "redis_error"]),
     (
         Part::Judge,
         &[

@@ -12,14 +12,17 @@ named_enum! {
         PostgresConnections = "postgres_connections",
         PostgresDenied = "postgres_denied",
         PostgresUnreachable = "postgres_unreachable",
+        PostgresRestarting = "postgres_restarting",
         PostgresSlow = "postgres_slow",
         PostgresError = "postgres_error",
+        RowsMissing = "rows_missing",
         Overloaded = "overloaded",
         ReadsOverloaded = "reads_overloaded",
         Internal = "internal",
         RedisFull = "redis_full",
         RedisReadOnly = "redis_read_only",
         RedisUnreachable = "redis_unreachable",
+        RedisError = "redis_error",
         DnsFailing = "dns_failing",
         DataLoss = "data_loss",
         SeveralPrimaries = "several_primaries",
@@ -123,12 +126,28 @@ impl NoticeCode {
         match self {
             // The stores
             OutdatedServer => outage(Everyone, &[PostgresUnreachable, PostgresSlow, ActorFailing, GaugesMissing]),
-            PostgresDiskFull => outage(Everyone, &[DiskFilling, DiskNearlyFull, PostgresSlow, ActorFailing]),
-            PostgresUnreachable | PostgresReadOnly | PostgresNoStandby | PostgresConnections => {
+            PostgresDiskFull => outage(
+                Everyone,
+                &[
+                    DiskFilling,
+                    DiskNearlyFull,
+                    PostgresUnreachable,
+                    PostgresRestarting,
+                    PostgresSlow,
+                    ActorFailing,
+                    GaugesMissing,
+                ],
+            ),
+            RowsMissing => outage(Everyone, &[PostgresError, PostgresDenied, ActorFailing, GaugesMissing]),
+            PostgresUnreachable => outage(
+                Everyone,
+                &[PostgresRestarting, PostgresSlow, ActorFailing, GaugesMissing, ConsumerLag, ResultsUndelivered],
+            ),
+            PostgresRestarting | PostgresReadOnly | PostgresNoStandby | PostgresConnections => {
                 outage(Everyone, &[PostgresSlow, ActorFailing, GaugesMissing, ConsumerLag, ResultsUndelivered])
             }
             PostgresSlow | PostgresDenied => outage(Everyone, &[ActorFailing, GaugesMissing]),
-            RedisUnreachable | RedisFull | RedisReadOnly => {
+            RedisUnreachable | RedisFull | RedisReadOnly | RedisError => {
                 outage(Everyone, &[ActorFailing, GaugesMissing, ConsumerLag])
             }
             PostgresError | Overloaded | Internal => outage(Everyone, &[]),

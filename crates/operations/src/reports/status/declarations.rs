@@ -30,12 +30,17 @@ impl NoticeCode {
                  Behind a pooler, raise its pool size, and check that it reaches PostgreSQL.",
             ],
             PostgresDenied => [
-                "PostgreSQL denies access",
+                "PostgreSQL denies access, or the TLS handshake fails",
                 "Check the user, password and TLS settings in DATABASE_URL, and the privileges of that role.",
             ],
             PostgresUnreachable => [
                 "PostgreSQL is unreachable",
-                "Check the server, the network and DATABASE_URL. Results are kept in Redis meanwhile.",
+                "Check the server, the network and DATABASE_URL. Results wait in Redis or at the judge.",
+            ],
+            PostgresRestarting => [
+                "PostgreSQL is starting, shutting down or closing connections",
+                "This usually takes seconds, though recovering from a crash can take minutes. If it lasts, read \
+                 PostgreSQL's log.",
             ],
             PostgresSlow => [
                 "PostgreSQL does not answer in time",
@@ -43,8 +48,12 @@ impl NoticeCode {
             ],
             PostgresError => [
                 "PostgreSQL reports an error",
-                "`judge-relay status` and the log show the error. Check the migrations, and triggers or constraints \
-                 that were added to the tables.",
+                "`judge-relay status` and the log show the error. If it concerns a table, run `judge-relay check`, \
+                 and look for triggers or constraints that someone added.",
+            ],
+            RowsMissing => [
+                "A table that the service needs has been emptied",
+                "`judge-relay status` and `judge-relay check` name the tables and the fix.",
             ],
             Overloaded => [
                 T::CauseOverloaded.english(),
@@ -54,22 +63,26 @@ impl NoticeCode {
             ],
             ReadsOverloaded => [
                 T::CauseOverloaded.english(),
-                "Submissions and verdicts are not affected. The log names the limit. Let clients wait for verdicts \
+                "The log names the limit, which doesn't apply to submissions or verdicts. Let clients wait for verdicts \
                  instead of polling, raise JUDGE_RELAY_DATABASE_CONNECTIONS or the named limit, or add replicas.",
             ],
             Internal => ["the service has an internal error", "The log of that replica has the error."],
             RedisFull => [
                 "Redis is full",
-                "Raise maxmemory, or lower JUDGE_RELAY_EVENTS_AGE_MS. Submissions are accepted and wait in PostgreSQL.",
+                "Raise maxmemory, or lower JUDGE_RELAY_EVENTS_AGE_MS. Queued work waits in PostgreSQL.",
             ],
             RedisReadOnly => [
                 "Redis takes no writes",
                 "Check that it is the master, has enough replicas and can write to its disk, and that its ACL allows \
-                 the service's commands. Submissions are accepted and wait in PostgreSQL.",
+                 the service's commands. Queued work waits in PostgreSQL.",
             ],
             RedisUnreachable => [
                 "Redis is unreachable",
-                "Check the server, the network and REDIS_URL. Submissions are accepted and wait in PostgreSQL.",
+                "Check the server, the network and REDIS_URL. Queued work waits in PostgreSQL.",
+            ],
+            RedisError => [
+                "Redis rejects the connection or reports an error",
+                "`judge-relay status` and the log show the error. Queued work waits in PostgreSQL.",
             ],
             DnsFailing => [
                 "DNS is slow or fails for the host of PostgreSQL or Redis",
@@ -160,7 +173,7 @@ impl NoticeCode {
             ActorFailing => ["{} on {} is blocked by: {}", "It retries automatically. The message names the cause."],
             GaugesMissing => [
                 "Some numbers cannot be read",
-                "PostgreSQL or Redis did not answer the collector. Numbers that are not known are shown as a dash.",
+                "The collector couldn't read them from PostgreSQL or Redis. Numbers that are not known are shown as a dash.",
             ],
             ControllerUnreachable => [
                 "The judge has been unreachable for {}: {}",
@@ -181,7 +194,7 @@ impl NoticeCode {
             ],
             ObserverFailing => [
                 "The judge's status cannot be read: {}",
-                "Judging continues without it, but lost jobs are found later. With heng-controller, check \
+                "Judging doesn't depend on it, but lost jobs are found later. With heng-controller, check \
                  HENG_OBSERVER_AK and HENG_OBSERVER_SK.",
             ],
             JudgerFrozen => [
@@ -241,7 +254,7 @@ impl NoticeCode {
             ],
             SandboxFailing => [
                 "Sandbox {} gets no jobs: {}",
-                "Mend this fault. The judger then uses the sandbox again by itself; the others take its jobs meanwhile.",
+                "Mend this fault. The judger then uses the sandbox again by itself; any working sandbox takes its jobs meanwhile.",
             ],
             SandboxWarning => {
                 ["Sandbox {} needs a change: {}", "It still gets jobs. docs/reference/sandbox.md explains the set-up."]
@@ -252,8 +265,8 @@ impl NoticeCode {
             ],
             LanguageWaiting => [
                 "No working sandbox has the language {}; jobs waiting: {}{}",
-                "Repair the sandboxes that have it, or install it in more of them. Other languages are judged \
-                 meanwhile.",
+                "Repair the sandboxes that have it, or install it in more of them. This doesn't hold up other \
+                 languages.",
             ],
             LanguageUnknown => [
                 "Submissions that are parked because the judger does not offer their language: {}",
@@ -293,8 +306,8 @@ impl NoticeCode {
             LinkFull => [
                 "The judger's network link to its sandboxes is full; jobs waiting for it: {}",
                 "Further slots would not help. Give the judger a faster link, and check its CPU. Check that the \
-                 sandboxes have `sha256sum`, and that their caches hold all test data in use. Jobs with small files \
-                 are judged meanwhile.",
+                 sandboxes have `sha256sum`, and that their caches hold all test data in use. This doesn't hold up \
+                 jobs with small files.",
             ],
             RejudgeCancelled => [
                 "Rejudges that a client has cancelled: {}. To repeat them: {}",

@@ -45,7 +45,7 @@ pub use self::code::{Harm, NoticeCode};
 use self::incidents::Subject;
 pub use self::incidents::incidents;
 pub use self::notice::Notice;
-pub use self::stores::StoreFacts;
+pub use self::stores::{StoreFacts, code_of};
 pub use self::texts::StatusText;
 use self::texts::StatusText as T;
 use crate::common::phrase::Argument;

@@ -6,6 +6,7 @@ use utoipa::ToSchema;
 use super::code::Rule;
 use super::{Harm, NoticeCode, StatusText, Subject};
 use crate::common::phrase::{Argument, Phrase, Text};
+use crate::delivery::database_disk;
 
 /// A fault that an operator should know about.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
@@ -102,6 +103,15 @@ impl Notice {
         Notice { advice: advice.to_string(), advice_phrase: advice, ..self }
     }
 
+    /// Under `up`, advice about PostgreSQL's disk names the folder. Only administrators see its path.
+    pub(super) fn about_disk(self, shows_path: bool) -> Notice {
+        let Some(path) = database_disk::path_under_up() else { return self };
+        let folder =
+            if shows_path { Argument::verbatim(path.display()) } else { Argument::text(StatusText::DataFolder) };
+        let advice = Phrase::new(StatusText::OwnDiskAdvice, [folder]);
+        Notice { advice: advice.to_string(), advice_phrase: advice, ..self }
+    }
+
     pub(super) fn about(self, subject: Subject) -> Notice {
         Notice { subject, ..self }
     }
@@ -116,7 +126,7 @@ fn for_this_installation(advice: Text) -> Text {
     use NoticeCode::*;
     let variable = match advice {
         Text::Advice(PostgresUnreachable) => "DATABASE_URL",
-        Text::Advice(RedisUnreachable) => "REDIS_URL",
+        Text::Advice(RedisUnreachable | RedisReadOnly) => "REDIS_URL",
         Text::Advice(ControllerUnreachable | JudgerFrozen | ControllerSilent | NothingStarts | DifferentJudgers)
         | Text::StatusText(StatusText::SilentAdvice | StatusText::JobsLinkAdvice) => "HENG_BASE_URL",
         _ => return advice,

@@ -37,10 +37,10 @@ pub(super) fn problems(storage: &Storage) -> Vec<Notice> {
     }
     if let Some(disk) = storage.disk {
         if let Some(seconds) = disk.full_in_seconds().filter(|seconds| *seconds < FULL_IN_SECONDS_MIN) {
-            found.push(Notice::new(C::DiskFilling, [Argument::seconds(seconds)]));
+            found.push(Notice::new(C::DiskFilling, [Argument::seconds(seconds)]).about_disk(true));
         } else if disk.bytes > disk.capacity * DISK_USED_MAX {
             let values = [mib(disk.bytes), mib(disk.capacity)];
-            found.push(Notice::new(C::DiskNearlyFull, values));
+            found.push(Notice::new(C::DiskNearlyFull, values).about_disk(true));
         }
     }
     if storage.archive_oldest_seconds > ARCHIVE_SECONDS_MAX {

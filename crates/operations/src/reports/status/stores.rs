@@ -8,6 +8,7 @@ use judge_relay_protocol::consumer_lag::ConsumerLag;
 use judge_relay_protocol::health::{HealthCause, HealthReport, StoreFault};
 use judge_relay_store::db::locks::{self, Lock};
 use judge_relay_store::db::migrations::waits::{self, MigrationWait};
+use judge_relay_store::db::missing_rows::{self, MissingRows};
 use judge_relay_store::db::privileges::{self, WrongRights};
 use judge_relay_store::delivery::instances::health_checks;
 use judge_relay_store::events::consumer_lag;
@@ -46,6 +47,7 @@ pub struct StoreFacts {
     /// Whether any replica has a heartbeat; `None`: not known.
     is_served: Option<bool>,
     migration_wait: Option<MigrationWait>,
+    missing_rows: Option<MissingRows>,
     losses: Vec<DataLoss>,
     /// The tenant whose missing submissions the losses count.
     tenant: String,
@@ -73,8 +75,18 @@ impl StoreFacts {
         let mut consumers = consumer_lag::of_log(pool).await?;
         consumers.retain(|lag| whose.include_unowned || lag.tenant == whose.tenant);
         let migration_wait = waits::read(&mut *pool.get().await?).await?;
+        // A command may run with another role than the service.
+        let mut connection = pool.get().await?;
+        let service_role = decision::service_role(&mut connection).await?;
+        let missing_rows = missing_rows::hidden(&mut connection, service_role.as_deref()).await?;
+        let rights = match whose.include_unowned {
+            true => privileges::wrong_rights(&mut connection, service_role.as_deref()).await?,
+            false => Vec::new(),
+        };
+        drop(connection);
         Ok(StoreFacts {
             consumers,
+            missing_rows,
             is_partial: false,
             is_unreadable: false,
             locks: Vec::new(),
@@ -88,7 +100,7 @@ impl StoreFacts {
             barred: pool.connector().barred_hosts(),
             dns_faults: pool.connector().dns_faults(),
             undecided: decision::waiting_hosts(pool).await?,
-            rights: if whose.include_unowned { wrong_rights(pool).await? } else { Vec::new() },
+            rights,
             storage: if whose.include_unowned { storage::read(pool).await? } else { Storage::default() },
             upgrade_note: if whose.include_unowned { upgrade_note() } else { None },
             hides_details: !whose.include_unowned,
@@ -108,12 +120,17 @@ impl StoreFacts {
             HealthCause::Migrating | HealthCause::PostgresError => migration_wait_without_pool(pool).await,
             _ => None,
         };
+        let missing_rows = match fault.cause {
+            HealthCause::PostgresError => missing_rows_without_pool(pool, limit).await,
+            _ => None,
+        };
         let is_slow = fault.cause == HealthCause::PostgresSlow;
         let locks = if is_slow { locks_without_pool(pool, limit).await.unwrap_or_default() } else { Vec::new() };
         let lacks_right = fault.cause == HealthCause::PostgresDenied && matches!(error, StoreError::Temporary { .. });
         StoreFacts {
             is_partial: lacks_right || locks.iter().any(|lock| lock.blocks_reads),
             is_unreadable: true,
+            missing_rows,
             locks,
             found: Some(if migration_wait.is_some() { HealthCause::Migrating.into() } else { fault }),
             migration_wait,
@@ -160,7 +177,7 @@ impl StoreFacts {
 
     /// Is a process known to run, or known to be unable to write its heartbeat?
     pub(super) fn explains_missing_heartbeats(&self) -> bool {
-        !self.reports.is_empty() || self.found.is_some()
+        !self.reports.is_empty() || self.found.is_some() || self.missing_rows.is_some()
     }
 
     /// The causes that the replicas report, as far as they are faults of a store.
@@ -209,8 +226,12 @@ impl StoreFacts {
             causes.entry(found.cause).or_insert((found, BTreeSet::new()));
         }
         causes.retain(|cause, _| !(cause.is_start() && self.is_served == Some(true)));
+        if causes.contains_key(&HealthCause::PostgresDiskFull) && shares_disk_with_redis() {
+            causes.retain(|cause, _| !cause.is_of_redis());
+        }
         let mut found: Vec<Notice> = causes.into_values().map(|(fault, hosts)| self.of_fault(fault, hosts)).collect();
         found.extend(self.migration_wait.as_ref().map(|wait| self.of_migration(wait)));
+        found.extend(self.missing_rows.as_ref().map(|missing| self.of_missing_rows(missing)));
         found.extend(self.of_dns());
         found.extend(self.copies());
         found.extend(self.consumers.iter().filter(|lag| lag.seconds > LAG_SECONDS_MAX).map(lagging));
@@ -236,7 +257,20 @@ impl StoreFacts {
         }
         let detail = fault.detail.clone().filter(|_| !self.hides_details);
         let problem = Notice { detail, ..problem.severe_if(effect == T::SubmissionsAreRefused) };
-        if fault.cause == HealthCause::PostgresSlow { self.with_locks(problem) } else { problem }
+        match fault.cause {
+            HealthCause::PostgresSlow => self.with_locks(problem),
+            HealthCause::PostgresDiskFull => problem.about_disk(!self.hides_details),
+            _ => problem,
+        }
+    }
+
+    fn of_missing_rows(&self, missing: &MissingRows) -> Notice {
+        let detail = (!self.hides_details).then(|| missing.to_string());
+        let notice = Notice { detail, ..Notice::new(C::RowsMissing, []) };
+        match missing {
+            MissingRows::Hidden { .. } => notice.saying(T::RowsAreHidden),
+            MissingRows::Emptied { .. } => notice,
+        }
     }
 
     fn of_dns(&self) -> Option<Notice> {
@@ -305,15 +339,19 @@ async fn locks_without_pool(pool: &Pool, limit: Duration) -> Option<Vec<Lock>> {
     tokio::time::timeout(limit, read).await.ok()?.ok()
 }
 
-fn upgrade_note() -> Option<String> {
-    std::fs::read_to_string(std::env::var_os(judge_relay_config::up::UPGRADE_NOTE_FILE)?).ok()
+/// The pools of a replica that can't start hand out no connection.
+async fn missing_rows_without_pool(pool: &Pool, limit: Duration) -> Option<MissingRows> {
+    let read = async { missing_rows::find(&mut *pool.connector().single().await?, None).await };
+    tokio::time::timeout(limit, read).await.ok()?.ok()?
 }
 
-/// A command may run with another role than the service.
-async fn wrong_rights(pool: &Pool) -> StoreResult<Vec<WrongRights>> {
-    let mut connection = pool.get().await?;
-    let service = decision::service_role(&mut connection).await?;
-    privileges::wrong_rights(&mut connection, service.as_deref()).await
+/// `up` keeps both stores in one folder, so a full disk also explains why Redis fails.
+fn shares_disk_with_redis() -> bool {
+    ["DATABASE_URL", "REDIS_URL"].into_iter().all(judge_relay_config::up::has_set)
+}
+
+fn upgrade_note() -> Option<String> {
+    std::fs::read_to_string(std::env::var_os(judge_relay_config::up::UPGRADE_NOTE_FILE)?).ok()
 }
 
 fn lost(loss: &DataLoss, tenant: &str) -> Notice {
@@ -341,7 +379,8 @@ fn lagging(lag: &ConsumerLag) -> Notice {
     }
 }
 
-const fn code_of(cause: HealthCause) -> C {
+/// The notice that reports a cause.
+pub const fn code_of(cause: HealthCause) -> C {
     use HealthCause::*;
     match cause {
         OutdatedServer => C::OutdatedServer,
@@ -351,6 +390,7 @@ const fn code_of(cause: HealthCause) -> C {
         PostgresConnections => C::PostgresConnections,
         PostgresDenied => C::PostgresDenied,
         PostgresUnreachable => C::PostgresUnreachable,
+        PostgresRestarting => C::PostgresRestarting,
         PostgresSlow => C::PostgresSlow,
         PostgresError => C::PostgresError,
         Starting => C::Starting,
@@ -360,6 +400,7 @@ const fn code_of(cause: HealthCause) -> C {
         RedisFull => C::RedisFull,
         RedisReadOnly => C::RedisReadOnly,
         RedisUnreachable => C::RedisUnreachable,
+        RedisError => C::RedisError,
         Internal => C::Internal,
     }
 }

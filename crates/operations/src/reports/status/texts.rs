@@ -12,6 +12,10 @@ crate::common::phrase::texts! {
         pg_drop_replication_slot(). Set max_slot_wal_keep_size to protect the disk."
     DiskAdvice "Enlarge the disk, delete other files on it, drop unused replication slots, or shorten the retention. \
         The metrics table_bytes and slot_retained_bytes show what takes the space."
+    OwnDiskAdvice "Free up space on the disk that holds {}: delete other files on that disk, or enlarge it. \
+        Don't delete anything in that folder. The service recovers by itself, without a restart."
+    DataFolder "the data folder"
+    RowsAreHidden "Row-level security hides the service's rows"
     CapLeavesSlotsIdle "Submissions wait while slots are idle: JUDGE_RELAY_IN_FLIGHT_CAP allows {} jobs, of which \
         lanes reserve {}, but the judge has {} slots"
     GlobalCapAdvice "Set that variable to twice the slots on all replicas, or lower the reserves. With the included \
@@ -68,11 +72,11 @@ crate::common::phrase::texts! {
     ReaderLagAdvice "Check that it runs and stores its cursor. Events are deleted after JUDGE_RELAY_KEEP_EVENTS_DAYS, \
         even if unread. Remove an unused reader with {}."
     LanguageIsBusy "All sandboxes with the language {} are busy; jobs waiting: {}"
-    BusyLanguageAdvice "Install the language in more sandboxes, or repair those in which it fails. Other languages \
-        are judged meanwhile."
+    BusyLanguageAdvice "Install the language in more sandboxes, or repair those in which it fails. This doesn't \
+        hold up other languages."
     LanguagesAreSplit "No working sandbox has the language {} together with {}; jobs waiting: {}"
     SplitLanguagesAdvice "A program must run in the same sandbox as its checker and interactor. Repair or install \
-        these languages so that one sandbox has all of them. Other jobs are judged meanwhile."
+        these languages so that one sandbox has all of them. This doesn't hold up other jobs."
     SandboxesAreLost "{} of {} sandboxes were lost, the last one {} ago"
     NoSandbox "No sandbox takes jobs"
     NoSandboxAdvice "Start or repair the sandboxes, and check the judger's --sandbox. Jobs wait until one works."
@@ -96,5 +100,5 @@ crate::common::phrase::texts! {
     CatchUpAdvice "Its lane was resumed or changed in the last two minutes. Watch whether the backlog shrinks."
     InTenant "Tenant {2}: {1}"
     WebhookGotStatus "The last request, at {}, got the HTTP status {}."
-    WebhookGotNoAnswer "The last request, at {}, got no answer."
+    WebhookGotNoAnswer "The last request, at {}, failed without an HTTP response."
 }

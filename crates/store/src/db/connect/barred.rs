@@ -37,6 +37,6 @@ impl Connector {
         }
         let text = "it took writes beside the primary for over a minute, so it is barred as a stale copy; \
                     `judge-relay data-loss allow-host HOST` lifts that";
-        Err(ConnectError::new(ConnectCause::Unreachable, text))
+        Err(ConnectError::new(ConnectCause::NotPrimary, text))
     }
 }

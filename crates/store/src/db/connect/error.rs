@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay_base::tls::certificate_fault;
+use judge_relay_base::tls::{TlsCause, TlsFailure, with_hangup_hint};
 use judge_relay_protocol::health::HealthCause;
 use tokio_postgres::error::SqlState;
 
@@ -11,15 +11,25 @@ use crate::db::error::with_sqlstate;
 /// What PgBouncer and Supavisor say when they are full. Neither has an SQLSTATE for it.
 const POOLER_REFUSALS: [&str; 3] = ["no more connections allowed", "max clients reached", "max client connections"];
 
-/// The class of a failure.
+/// What PgBouncer says when it rejects a login. It uses the SQLSTATE of a lost connection for everything.
+const POOLER_REJECTIONS: [&str; 5] =
+    ["authentication failed", "no such database", "no such user", "login rejected", "ssl required"];
+
+/// The class of a failure. Of several hosts' failures, the last in this order counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ConnectCause {
+    /// The server responds, but it isn't the primary. That only matters if no other host may be the primary.
+    NotPrimary,
     /// No answer.
     Unreachable,
     /// The login was accepted, but the first statement got no answer. PgBouncer makes clients wait like that.
     PoolerQueue,
     /// The server is shutting down or starting. Its open connections may still work.
     NoLogins,
+    /// The server responded to the login with an error that has no class of its own.
+    Failed,
+    /// The server has no disk space for a new session.
+    DiskFull,
     /// A pooler refuses further clients.
     PoolerFull,
     /// A standby, or a database that is set read-only.
@@ -42,13 +52,16 @@ impl ConnectCause {
     /// A sentence without addresses or text of the server, for readers without a token.
     pub const fn sentence(self) -> &'static str {
         match self {
+            ConnectCause::NotPrimary => "no PostgreSQL host is a usable primary",
+            ConnectCause::Failed => "PostgreSQL responds to the login with an error",
+            ConnectCause::DiskFull => "the disk of PostgreSQL is full",
             ConnectCause::Unreachable => "PostgreSQL cannot be reached",
             ConnectCause::PoolerQueue => "the pooler is full, or PostgreSQL does not answer",
             ConnectCause::NoLogins => "PostgreSQL is shutting down or starting",
             ConnectCause::PoolerFull => "the pooler is full",
             ConnectCause::ReadOnly => "PostgreSQL is read-only",
             ConnectCause::TooManyConnections => "PostgreSQL has no free connection",
-            ConnectCause::Rejected => "PostgreSQL rejects the login, or its certificate is not trusted",
+            ConnectCause::Rejected => "PostgreSQL rejects the login, or the TLS handshake fails",
             ConnectCause::Outdated => "PostgreSQL is an old primary that a failover has replaced",
             ConnectCause::Unsupported => "this PostgreSQL is not supported",
         }
@@ -128,9 +141,10 @@ impl From<tokio_postgres::Error> for ConnectError {
         if let Some(code) = &code {
             text = with_sqlstate(&text, code.code());
         }
-        if let Some(fault) = certificate_fault(&text) {
-            return ConnectError::new(ConnectCause::Rejected, format!("{text}; {fault}"));
+        if let Some(failure) = TlsFailure::of(&text) {
+            return ConnectError::new(ConnectCause::Rejected, format!("{failure}{}", tls_advice(failure.cause)));
         }
+        let says = |phrases: &[&str]| phrases.iter().any(|phrase| text.to_lowercase().contains(phrase));
         if code.is_some() && text.contains("query_wait_timeout") {
             return ConnectError::pooler_queue();
         }
@@ -139,7 +153,7 @@ impl From<tokio_postgres::Error> for ConnectError {
             Some(SqlState::TOO_MANY_CONNECTIONS) => {
                 (ConnectCause::TooManyConnections, "; raise that limit or lower JUDGE_RELAY_DATABASE_CONNECTIONS")
             }
-            Some(_) if POOLER_REFUSALS.iter().any(|words| text.to_lowercase().contains(words)) => (
+            Some(_) if says(&POOLER_REFUSALS) => (
                 ConnectCause::PoolerFull,
                 "; the pooler is full, so raise its limit or lower JUDGE_RELAY_DATABASE_CONNECTIONS",
             ),
@@ -154,14 +168,12 @@ impl From<tokio_postgres::Error> for ConnectError {
             Some(code) if ["22", "28", "3D", "42"].iter().any(|class| code.code().starts_with(class)) => {
                 (ConnectCause::Rejected, "; check DATABASE_URL")
             }
-            _ if text.contains("not valid for name") => {
-                (ConnectCause::Rejected, "; use a host name of the certificate, or sslmode=verify-ca with sslrootcert")
-            }
-            _ if text.contains("invalid peer certificate") => (
-                ConnectCause::Rejected,
-                "; name the server's certificate authority with sslrootcert in DATABASE_URL or with \
-                 JUDGE_RELAY_DATABASE_CA_FILE, and check that the server sends its intermediate certificates",
-            ),
+            Some(_) if says(&POOLER_REJECTIONS) => (ConnectCause::Rejected, "; check DATABASE_URL"),
+            Some(SqlState::DISK_FULL) => (ConnectCause::DiskFull, ""),
+            Some(code) if code.code().starts_with("57P") => (ConnectCause::NoLogins, ""),
+            // Class 08 is a pooler that can't reach PostgreSQL.
+            Some(code) if code.code().starts_with("08") => (ConnectCause::Unreachable, ""),
+            Some(_) => (ConnectCause::Failed, "; PostgreSQL's log may say more"),
             _ if text.contains("does not support TLS") => {
                 (ConnectCause::Rejected, "; turn it on there, or change sslmode")
             }
@@ -169,9 +181,28 @@ impl From<tokio_postgres::Error> for ConnectError {
                 ConnectCause::Rejected,
                 "; add it to DATABASE_URL, or set PGPASSWORD or JUDGE_RELAY_DATABASE_PASSWORD_FILE",
             ),
+            _ if says(&["authentication error"]) => {
+                (ConnectCause::Rejected, "; check the login method in pg_hba.conf, and channel_binding in DATABASE_URL")
+            }
+            _ if says(&["tls handshake"]) => {
+                return ConnectError::new(ConnectCause::Unreachable, with_hangup_hint(&text));
+            }
             _ => (ConnectCause::Unreachable, ""),
         };
         ConnectError::new(cause, text + advice)
+    }
+}
+
+/// The fixes that are specific to PostgreSQL.
+const fn tls_advice(cause: TlsCause) -> &'static str {
+    match cause {
+        TlsCause::WrongName => "; use a host name of the certificate, or sslmode=verify-ca with sslrootcert",
+        TlsCause::Untrusted => {
+            "; name the server's certificate authority with sslrootcert in DATABASE_URL or with \
+             JUDGE_RELAY_DATABASE_CA_FILE, and check that the server sends its intermediate certificates"
+        }
+        TlsCause::ClientCertificate => "; name a client certificate that the server trusts with sslcert and sslkey",
+        _ => "",
     }
 }
 
@@ -179,14 +210,16 @@ impl From<ConnectError> for crate::StoreError {
     fn from(error: ConnectError) -> Self {
         let cause = match error.cause {
             ConnectCause::Unreachable if error.is_timeout => HealthCause::PostgresSlow,
-            ConnectCause::Unreachable | ConnectCause::NoLogins => HealthCause::PostgresUnreachable,
-            ConnectCause::ReadOnly => HealthCause::PostgresReadOnly,
+            ConnectCause::Unreachable => HealthCause::PostgresUnreachable,
+            ConnectCause::NoLogins => HealthCause::PostgresRestarting,
+            ConnectCause::DiskFull => HealthCause::PostgresDiskFull,
+            ConnectCause::ReadOnly | ConnectCause::NotPrimary => HealthCause::PostgresReadOnly,
             ConnectCause::TooManyConnections | ConnectCause::PoolerFull | ConnectCause::PoolerQueue => {
                 HealthCause::PostgresConnections
             }
             ConnectCause::Rejected => HealthCause::PostgresDenied,
             ConnectCause::Outdated => HealthCause::OutdatedServer,
-            ConnectCause::Unsupported => HealthCause::PostgresError,
+            ConnectCause::Failed | ConnectCause::Unsupported => HealthCause::PostgresError,
         };
         Self::Unavailable { cause, message: error.text }
     }

@@ -141,7 +141,7 @@ impl Connector {
                     }
                     unused.push((usage, login));
                 } else if login.is_standby && target.endpoints.len() > 1 {
-                    failed(ConnectError::new(ConnectCause::Unreachable, "it is a standby"));
+                    failed(ConnectError::new(ConnectCause::NotPrimary, "it is a standby"));
                 } else {
                     read_only = Some(login);
                 }

@@ -87,7 +87,7 @@ impl Connector {
                 "{}: it was promoted, but is not used while another host answers; for a failover, stop the old primary",
                 self.target().endpoints[endpoint]
             );
-            return Err(ConnectError::new(ConnectCause::Unreachable, text));
+            return Err(ConnectError::new(ConnectCause::NotPrimary, text));
         }
         self.choose(&login.link);
         Ok(Some(login))

@@ -78,7 +78,7 @@ impl Login {
                 Err(ConnectError::new(ConnectCause::ReadOnly, "the database does not allow writes"))
             }
             (TargetSessionAttrs::ReadOnly, false) => Err(ConnectError::new(
-                ConnectCause::Unreachable,
+                ConnectCause::NotPrimary,
                 "it takes writes, which target_session_attrs rules out",
             )),
             _ => Ok(login),

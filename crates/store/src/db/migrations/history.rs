@@ -4,6 +4,7 @@ use diesel::sql_types::Text;
 use diesel_async::{AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 
 use super::Migration;
+use crate::db::missing_rows::{self, MissingRows};
 use crate::db::sql::{row, sql_file};
 use crate::{StoreError, StoreResult};
 
@@ -44,6 +45,12 @@ impl History {
         }
         let versions = diesel::dsl::sql::<Text>(&format!("select version::text from {}", self.table));
         let applied: Vec<String> = versions.load(connection).await?;
+        if applied.is_empty() {
+            // The first migration creates the table and a row together, so this isn't a new database.
+            let emptied = MissingRows::Emptied { tables: vec![self.table.clone()] };
+            let missing = missing_rows::hidden(connection, None).await?.unwrap_or(emptied);
+            return Err(StoreError::unexpected(missing.to_string()));
+        }
         Ok(migrations.iter().filter(|migration| !applied.contains(&migration.version())).copied().collect())
     }
 

@@ -196,7 +196,7 @@ impl Pool {
 
 /// The connector of a URL.
 pub fn connector(url: &str) -> StoreResult<Connector> {
-    Connector::new(url).map_err(|problem| StoreError::unreachable(format!("DATABASE_URL {problem}")))
+    Connector::new(url).map_err(|problem| StoreError::unexpected(format!("DATABASE_URL {problem}")))
 }
 
 /// A single connection outside any pool, for tools.

@@ -1,0 +1,15 @@
+-- Returns the tables that are empty, although a migration filled them and the service never empties them.
+
+select 'controller_reports' where not exists (select 1 from controller_reports)
+union all
+select 'controller_state' where not exists (select 1 from controller_state)
+union all
+select 'event_log_start' where not exists (select 1 from event_log_start)
+union all
+select 'journey_statistics_mark' where not exists (select 1 from journey_statistics_mark)
+union all
+select 'lanes' where not exists (select 1 from lanes)
+union all
+select 'ledger' where not exists (select 1 from ledger)
+union all
+select 'sweeps' where not exists (select 1 from sweeps)

@@ -1,0 +1,71 @@
+//! Explains why rows that the service needs seem to be gone. PostgreSQL reports no error for either cause.
+
+use std::fmt;
+
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+
+use crate::StoreResult;
+use crate::db::denied::unless_denied;
+use crate::db::sql::sql_file;
+use crate::schema::TABLES;
+
+const MIGRATION_TABLES: &[&str] = &["__diesel_schema_migrations", "judge_relay_migrations"];
+/// The service refills the single row of these tables by itself.
+const REFILLED: [&str; 2] = ["controller_reports", "controller_state"];
+/// A message names up to this many tables.
+const TABLES_NAMED: usize = 5;
+
+/// Why rows are missing. It displays the cause and the fix.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum MissingRows {
+    /// Row-level security hides them. The role is quoted as in SQL.
+    Hidden { role: String, tables: Vec<String> },
+    /// Someone truncated the tables, or deleted their rows.
+    Emptied { tables: Vec<String> },
+}
+
+impl fmt::Display for MissingRows {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            MissingRows::Hidden { role, tables } => write!(
+                f,
+                "row-level security hides all rows of {} from the role {role}. Either run `ALTER ROLE {role} \
+                 BYPASSRLS`, or run `CREATE POLICY judge_relay ON name TO {role} USING (true)` for each table",
+                listed(tables)
+            ),
+            MissingRows::Emptied { tables } => {
+                write!(f, "someone truncated {}, or deleted all rows there. ", listed(tables))?;
+                if tables.iter().all(|table| REFILLED.contains(&table.as_str())) {
+                    let insert = |table| format!("INSERT INTO {table} DEFAULT VALUES;");
+                    write!(f, "Run `{}`", tables.iter().map(insert).collect::<Vec<_>>().join(" "))
+                } else {
+                    f.write_str("Restore the database from a backup")
+                }
+            }
+        }
+    }
+}
+
+fn listed(tables: &[String]) -> String {
+    match tables.split_at_checked(TABLES_NAMED) {
+        Some((named, others)) if !others.is_empty() => format!("{} and {} more", named.join(", "), others.len()),
+        _ => tables.join(", "),
+    }
+}
+
+/// Finds tables that are hidden from the `service` role or from this connection's role. It only reads the catalog, so
+/// it doesn't wait for locks.
+pub async fn hidden(connection: &mut AsyncPgConnection, service: Option<&str>) -> StoreResult<Option<MissingRows>> {
+    let statement = sql_file!("hidden.sql", tables = [TABLES, MIGRATION_TABLES].concat(), service);
+    let found = unless_denied(statement.load::<(String, Vec<String>)>(connection).await)?;
+    Ok(found.into_iter().flatten().next().map(|(role, tables)| MissingRows::Hidden { role, tables }))
+}
+
+/// Finds hidden tables, or else emptied ones. The database must be migrated.
+pub async fn find(connection: &mut AsyncPgConnection, service: Option<&str>) -> StoreResult<Option<MissingRows>> {
+    if let Some(hidden) = hidden(connection, service).await? {
+        return Ok(Some(hidden));
+    }
+    let tables: Vec<String> = sql_file!("emptied.sql").load(connection).await?;
+    Ok((!tables.is_empty()).then_some(MissingRows::Emptied { tables }))
+}
