@@ -15,10 +15,15 @@ one_case() {
                    {type: "remote", name: "1.out", file: {type: "direct", content: $output}}],
     test: {policy: "all", cases: [{input: "1.in", output: "1.out"}]}}'
 }
-# judge JUDGE FIELDS: submits, and prints the verdict
+# judge JUDGE FIELDS: submits a program and prints its verdict
 judge() {
   id=$(jq -n --argjson judge "$1" --argjson fields "$2" '{problem_id: "p", user_id: "u", request: ({judge: $judge} + $fields)}' |
     curl -sS "$RELAY/v1/submissions" -H "Authorization: Bearer $TOKEN" -H "Idempotency-Key: $RANDOM-$RANDOM" \
       -H 'Content-Type: application/json' -d @- | jq -r .id)
-  until curl -sS "$RELAY/v1/submissions/$id" -H "Authorization: Bearer $TOKEN" | jq -er '.verdict // empty'; do sleep 0.2; done
+  # A parked or canceled submission has no verdict, so print its state instead.
+  while submission=$(curl -sS --fail-with-body "$RELAY/v1/submissions/$id" -H "Authorization: Bearer $TOKEN"); do
+    jq -er 'select(.state != "pending" and .state != "judging") | .verdict // .state' <<<"$submission" && return
+    sleep 0.2
+  done
+  return 1
 }
