@@ -344,6 +344,11 @@ async fn the_command_suggests_other_ids() {
     let text = String::from_utf8(output.stdout).unwrap();
     assert!(text.starts_with(r#"Nothing is stored under the ID "4711" in the course "CS1""#), "{text}");
     assert!(text.contains("cs1") && !text.contains("is erased"), "{text}");
+
+    // Only the search for suggestions calls this function.
+    database.execute("alter function pg_catalog.strpos(text, text) rename to missing").await;
+    let (output, exit_code) = json_of(&database, &["erase", "--json", "--user", "Jon Berg", "--confirm"]);
+    assert_eq!(json!([output["finished"], output["similar_users"], exit_code]), json!([true, [], 0]));
 }
 
 #[tokio::test]

@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 use super::similar_users;
 pub use super::similar_users::SimilarUser;
 use crate::common::command::{Input, Validation};
-use crate::{Outcome, Session, command};
+use crate::{OperationError, Outcome, Session, command};
 
 /// Some gateways cut a request after 15 s.
 const WORK_FOR: Duration = Duration::from_secs(10);
@@ -111,7 +111,14 @@ pub async fn erase(session: Session<'_>, input: Input<EraseUser>) -> Outcome<Era
         });
     }
     let anywhere = UserInScope { contest_id: None, course_id: None, ..user };
-    let similar_users = similar_users::suggestions(session, user.user_id).await?;
+    // The search reads all of the tenant's users. Repeating a finished erasure must succeed even if that times out.
+    let similar_users = match similar_users::suggestions(session, user.user_id).await {
+        Err(OperationError::Store(error)) => {
+            log::warn!("couldn't search for similar users after an erasure found nothing: {error}");
+            Vec::new()
+        }
+        other => other?,
+    };
     Ok(Erasure { similar_users, other_scopes: unfinished(session, anywhere).await?.scopes, ..progress })
 }
 
