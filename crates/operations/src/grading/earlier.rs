@@ -12,7 +12,7 @@ use judge_relay_grading::projects::tries::Try;
 use judge_relay_judging::problem::stored::StoredRequest;
 use judge_relay_store::reports::result_table::{self, KeyedSubmission, ResultFilter};
 
-use super::submitter::{KEY_PREFIX, Submitter};
+use super::submitter::Submitter;
 use crate::common::retry::again;
 use crate::{Outcome, Session};
 
@@ -27,7 +27,10 @@ impl Earlier<'_> {
     pub async fn add_to(mut self, plan: &mut Plan) -> Outcome<()> {
         let Session { pool, tenant, .. } = self.submitter.run.session;
         let filter = ResultFilter { user_id: Some(self.programs[0].user.clone()), ..self.submitter.run.filter.clone() };
-        let stored = again(async || result_table::with_key_prefix(pool, tenant, &filter, KEY_PREFIX).await).await?;
+        let stored = again(async || {
+            result_table::with_key_prefix(pool, tenant, &filter, result_table::GRADING_KEY_PREFIX).await
+        })
+        .await?;
         for submission in stored.iter().rev().filter(|one| one.is_accepted) {
             self.submitter.run.time.spend(|| self.keep(submission, plan)).await?;
         }

@@ -8,7 +8,6 @@ use judge_relay_grading::projects::graded::Graded;
 use judge_relay_store::reports::result_table;
 
 use super::run::Run;
-use super::submitter::KEY_PREFIX;
 use crate::common::retry::again;
 use crate::reports::results::{self, PAGE_MAX, ResultFilter};
 use crate::{Outcome, Session};
@@ -67,7 +66,8 @@ pub(super) async fn former_ids(
     let mut former = Vec::new();
     for (user, name) in numbered {
         let filter = ResultFilter { user_id: Some(name.clone()), ..run.filter.clone() };
-        let read = async || result_table::with_key_prefix(pool, tenant, &filter, KEY_PREFIX).await;
+        let read =
+            async || result_table::with_key_prefix(pool, tenant, &filter, result_table::GRADING_KEY_PREFIX).await;
         if !again(read).await?.is_empty() {
             former.push((user, name));
         }

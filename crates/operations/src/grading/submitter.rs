@@ -7,6 +7,7 @@ use judge_relay_grading::hand_ins::skip::Skip;
 use judge_relay_judging::job::Feature;
 use judge_relay_judging::problem::FurtherFiles;
 use judge_relay_store::delivery::controller;
+use judge_relay_store::reports::result_table::GRADING_KEY_PREFIX;
 use serde_json::Value;
 use uuid::{Uuid, Version};
 
@@ -17,8 +18,6 @@ use crate::delivery::languages::LanguageNames;
 use crate::delivery::submissions::body::read_submission;
 use crate::delivery::submissions::submit::{self, Receipt};
 use crate::{InvalidField, OperationError, Outcome};
-
-pub(super) const KEY_PREFIX: &str = "folder-";
 
 pub(super) struct Submitter<'a> {
     pub run: &'a Run<'a>,
@@ -75,21 +74,24 @@ impl<'a> Submitter<'a> {
         if let Some(warning) = self.languages.warning(&new.request) {
             return Err(vec![InvalidField::new(warning.path, warning.message)].into());
         }
-        if self.run.is_erased(&program.user).await? {
-            return Err(OperationError::NotNow(Skip::Erased.to_string()));
-        }
-        operate_again(async || submit::submit(self.run.session, &new).await).await
+        let submit_unless_erased = async || {
+            if self.run.is_erased(&program.user).await? {
+                return Err(OperationError::NotNow(Skip::Erased.to_string()));
+            }
+            submit::submit(self.run.session, &new).await
+        };
+        operate_again(submit_unless_erased).await
     }
 }
 
 /// The key follows from the content, so an unchanged program gets its earlier submission.
 fn key_of(body: &str) -> String {
-    format!("{KEY_PREFIX}{}", Uuid::new_v5(&Uuid::nil(), body.as_bytes()))
+    format!("{GRADING_KEY_PREFIX}{}", Uuid::new_v5(&Uuid::nil(), body.as_bytes()))
 }
 
 /// Whether a grading has made the key.
 pub(super) fn is_folder_key(key: &str) -> bool {
-    let hash = key.strip_prefix(KEY_PREFIX).and_then(|hash| Uuid::try_parse(hash).ok());
+    let hash = key.strip_prefix(GRADING_KEY_PREFIX).and_then(|hash| Uuid::try_parse(hash).ok());
     hash.is_some_and(|hash| hash.get_version() == Some(Version::Sha1))
 }
 

@@ -118,6 +118,27 @@ async fn an_erased_student_is_not_submitted_again() {
 }
 
 #[actix::test]
+async fn a_retried_submit_notices_an_erasure() {
+    let site = site(&[]).await;
+    // The first two submits fail, and the erasure of 100 becomes visible during the first.
+    let erase_during_first_try = "
+        create sequence tries;
+        create function fail_twice() returns trigger language plpgsql as $$ begin
+            if nextval('tries') in (1, 2) then raise 'not now' using errcode = 'lock_not_available'; end if;
+            return new;
+        end $$;
+        create trigger fails before insert on submissions for each row execute function fail_twice();
+        alter table recent_erasures rename to later_erasures;
+        insert into later_erasures (tenant, user_hash, contest_id, course_id, erased_at)
+        values ('default', sha256('100'), '', '', 'infinity');
+        create view recent_erasures as select * from later_erasures where (select is_called from tries)";
+    site.database.execute(erase_during_first_try).await;
+    let download = zip_of(&[("ann_100_9001_a.py", ACCEPTED), ("bob_101_9002_a.py", ACCEPTED)]);
+    last_event(&site, ROUTE, &[("hand_ins", &download)]).await;
+    assert_eq!(site.database.rows("select user_id from submissions").await, ["101"]);
+}
+
+#[actix::test]
 async fn the_export_follows_the_latest_grading() {
     let site = site(&[]).await;
     let folder = tempfile::tempdir().unwrap();

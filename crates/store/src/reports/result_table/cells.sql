@@ -20,7 +20,7 @@ with windowed as (
         -- A folder's hand-in without points shows its last try, which has the most files.
         case
             when row_number() over cell > 1 then null
-            when max(score) over cell = 0 and last_value(score = 0 and starts_with(key, 'folder-')) over cell
+            when max(score) over cell = 0 and last_value(score = 0 and starts_with(key, {grading_prefix})) over cell
                 then (count(*) over cell)::int
             when max(score) over cell is not null then array_position(array_agg(score) over cell, max(score) over cell)
             else array_position(array_agg(is_accepted) over cell, true)

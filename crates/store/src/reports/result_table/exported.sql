@@ -35,7 +35,7 @@ candidate as (
         null
     from entry
     -- A grading's key ends with a UUID of version 5.
-    where {with_hand_ins} and key like 'folder-________-____-5___-____-____________'
+    where {with_hand_ins} and key like {grading_prefix} || '________-____-5___-____-____________'
 )
 
 select distinct on (user_id, problem_id)

@@ -16,6 +16,9 @@ pub use self::submissions::{CountedSubmission, KeyedSubmission, counted_submissi
 use crate::db::sql::{Sql, row, sql_file};
 use crate::{Pool, StoreResult};
 
+/// A grading's idempotency keys are this text and a UUID of version 5.
+pub const GRADING_KEY_PREFIX: &str = "folder-";
+
 /// The timeout of a page, as in [`SETTINGS`]. A page reads far more rows than any other request.
 pub const READ_LIMIT: Duration = Duration::from_secs(10);
 
@@ -118,7 +121,12 @@ async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> St
     let last_user = users.into_iter().nth_back(1).filter(|_| has_next);
 
     connection.batch_execute(READ_AHEAD).await?;
-    let cells = sql_file!("cells.sql", entries = query.entries(has_expired), last_user = &last_user);
+    let cells = sql_file!(
+        "cells.sql",
+        grading_prefix = GRADING_KEY_PREFIX,
+        entries = query.entries(has_expired),
+        last_user = &last_user
+    );
     let cells: Vec<Cell> = cells.load(connection).await?;
 
     let mut late = Vec::new();

@@ -7,7 +7,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncC
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{PageQuery, ResultFilter, begin_read};
+use super::{GRADING_KEY_PREFIX, PageQuery, ResultFilter, begin_read};
 use crate::db::sql::{decoded, json_row, row, sql, sql_file};
 use crate::{Pool, StoreResult};
 
@@ -77,6 +77,7 @@ async fn list_in(
             "exported.sql",
             entries = query.entries(has_expired),
             with_hand_ins = extent == Extent::Counted,
+            grading_prefix = GRADING_KEY_PREFIX,
             tenant = query.tenant,
             limit
         );
