@@ -18,6 +18,12 @@ pub enum Warning {
         model.path, listed(cases)
     )]
     ModelIsWrong { model: Solution, cases: Vec<NamedCase> },
+    #[error(
+        "the verification of this problem failed, so the grades in {language} may be wrong. Check the driver for that \
+         language and {}, which fails cases that a model solution in another language passes: {}",
+        model.path, listed(cases)
+    )]
+    ModelIsWrongIn { language: String, model: Solution, cases: Vec<NamedCase> },
     /// It crashed or exceeded a limit.
     #[error(
         "the verification of this problem failed, so the grades may be wrong. Check the limits, the input and any \
@@ -91,6 +97,7 @@ impl Warning {
         let details = match self {
             Warning::Faulty { error_output, .. } => error_output.clone(),
             Warning::ModelIsWrong { model, .. }
+            | Warning::ModelIsWrongIn { model, .. }
             | Warning::ModelIsAborted { model, .. }
             | Warning::ModelFails { model } => model.message.clone(),
             Warning::Unverified { obstacles, .. } => obstacles.join("\n"),

@@ -152,6 +152,12 @@ impl FailedCase<'_> {
 }
 
 impl Cause {
+    /// The compiler's first error, without its place.
+    pub(crate) fn compile_error(&self) -> Option<&str> {
+        let Cause::DidNotCompile { error: Some(error) } = self else { return None };
+        error.split_once(": ").map(|(_, text)| text)
+    }
+
     fn is_like(&self, other: &Cause) -> bool {
         match (self, other) {
             (Cause::Crashed { error: Some(own), .. }, Cause::Crashed { error: Some(other), .. }) => {

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use judge_relay_judging::problem::further_files::is_source;
 use judge_relay_judging::problem::{FileHash, Included};
 use judge_relay_package::decode_source;
 
@@ -22,8 +21,7 @@ pub struct Given {
 impl ProblemFiles {
     /// `None` unless the problem includes sources in this language.
     pub fn driver_files(&self, language: &str) -> Option<DriverFiles<'_>> {
-        let included = &self.0.get(language)?.included;
-        included.files.keys().any(|path| is_source(language, path)).then_some(DriverFiles(included))
+        DriverFiles::of(language, &self.0.get(language)?.included)
     }
 }
 

@@ -1,9 +1,10 @@
 //! Reads what verifications and other submissions have shown about the problem's current version.
 
 use judge_relay_grading::grades::evidence::{Evidence, Solution};
+use judge_relay_grading::projects::driver_errors::DriverFiles;
 use judge_relay_grading::projects::graded::CaseResult;
 use judge_relay_judging::languages::canonical_language;
-use judge_relay_judging::problem::further_files::{is_source, languages};
+use judge_relay_judging::problem::further_files::languages;
 use judge_relay_judging::problem::{Definition, Label};
 use judge_relay_protocol::Verdict;
 use judge_relay_store::problems::Version;
@@ -43,11 +44,7 @@ pub(super) async fn read(session: Session<'_>, version: &Version, verified: Veri
 fn driver_of<'a>(definition: &Definition, language: &'a str) -> Option<&'a str> {
     let included = definition.included_for(language)?;
     let uses_pythons = language == "pypy" && definition.included_for("python") == Some(included);
-    included.files.keys().any(|path| is_source(language, path)).then_some(if uses_pythons {
-        "python"
-    } else {
-        language
-    })
+    DriverFiles::of(language, included).map(|_| if uses_pythons { "python" } else { language })
 }
 
 fn unjudged(WaitingSolution { path, language, expected }: WaitingSolution) -> Solution {

@@ -10,7 +10,6 @@ use judge_relay_grading::grades::evidence::Evidence;
 use judge_relay_grading::grades::outcome::Outcome as HandInOutcome;
 use judge_relay_grading::grades::rounded;
 use judge_relay_grading::projects::doubts::Doubt;
-use judge_relay_grading::projects::driver_errors::ErrorSite;
 use judge_relay_grading::projects::graded::{Caveat, Graded, Withheld};
 use judge_relay_grading::projects::problem_files::ProblemFiles;
 
@@ -28,19 +27,36 @@ pub struct Feedback {
     pub without_grade: usize,
 }
 
-/// What the student may read of the verdict. `total` is the number of all hand-ins.
-pub(super) async fn read(run: &Run<'_>, one: &Graded, problem: &ProblemFiles, total: usize) -> Outcome<String> {
+/// What the student may read of a verdict. It's read before anyone knows whether the driver works.
+#[derive(Default)]
+pub(super) struct VerdictText {
+    whole: String,
+    /// `None` unless a case's error output has some of the driver's frames.
+    without_drivers_frames: Option<String>,
+}
+
+/// `total` is the number of all hand-ins.
+pub(super) async fn read(run: &Run<'_>, one: &Graded, problem: &ProblemFiles, total: usize) -> Outcome<VerdictText> {
     if !run.options.with_feedback || one.is_excluded || one.verdict.is_none() {
-        return Ok(String::new());
+        return Ok(VerdictText::default());
     }
+    let text_of = |feedback: Option<&feedback::Feedback>| {
+        let text = text_of_submission(feedback);
+        text[..text.ceil_char_boundary(run.options.limits.feedback_bytes / total)].to_owned()
+    };
     let mut feedback = operate_again(async || feedback::read(run.session, one.id).await).await?;
-    if let Some(driver) = problem.driver_files(&one.language)
-        && let Some(message) = feedback.as_mut().and_then(|feedback| feedback.details.compile_message.as_mut())
-    {
+    let (Some(driver), Some(feedback)) = (problem.driver_files(&one.language), feedback.as_mut()) else {
+        return Ok(VerdictText { whole: text_of(feedback.as_ref()), without_drivers_frames: None });
+    };
+    if let Some(message) = &mut feedback.details.compile_message {
         *message = driver.without_drivers_faults(message, one.error_site);
     }
-    let text = text_of_submission(feedback.as_ref());
-    Ok(text[..text.ceil_char_boundary(run.options.limits.feedback_bytes / total)].to_owned())
+    let whole = text_of(Some(feedback));
+    for explanation in &mut feedback.details.explanations {
+        explanation.error_output.text = driver.without_drivers_frames(&explanation.error_output.text);
+    }
+    let without_drivers_frames = Some(text_of(Some(feedback))).filter(|text| *text != whole);
+    Ok(VerdictText { whole, without_drivers_frames })
 }
 
 pub(super) struct Writer<'a> {
@@ -56,7 +72,7 @@ pub(super) struct Writer<'a> {
 
 impl Writer<'_> {
     /// `verdicts` has each user's text from [`read`].
-    pub fn write(&self, graded: &[Graded], mut verdicts: BTreeMap<String, String>) -> Feedback {
+    pub fn write(&self, graded: &[Graded], mut verdicts: BTreeMap<String, VerdictText>) -> Feedback {
         let rows: BTreeMap<&str, &ResultRow> = self.results.items.iter().map(|row| (&*row.user_id, row)).collect();
         let mut outcomes: BTreeMap<&str, &HandInOutcome<'_>> = BTreeMap::new();
         for outcome in self.outcomes {
@@ -86,7 +102,7 @@ impl Writer<'_> {
         one: &Graded,
         row: Option<&ResultRow>,
         outcome: Option<&HandInOutcome<'_>>,
-        verdict: &str,
+        verdict: &VerdictText,
     ) -> String {
         let user = &one.program.user;
         let mut lines = vec![format!("Feedback for {}", named(user, row.and_then(|row| row.user_name.as_deref())))];
@@ -115,7 +131,7 @@ impl Writer<'_> {
         visible::lines(&lines.join("\n")) + "\n"
     }
 
-    fn text_of_file(&self, one: &Graded, outcome: Option<&HandInOutcome<'_>>, verdict: &str) -> String {
+    fn text_of_file(&self, one: &Graded, outcome: Option<&HandInOutcome<'_>>, verdict: &VerdictText) -> String {
         if one.is_excluded {
             return "This file does not count.".to_owned();
         }
@@ -125,18 +141,27 @@ impl Writer<'_> {
         }
         let points = one.score.filter(|_| outcome.is_none_or(|outcome| outcome.grade.is_ok()));
         let points = points.map(|points| format!("points of this file: {}\n", rounded(points))).unwrap_or_default();
-        if may_quote_faulty_driver(one, self.evidence) { format!("{points}verdict: {name}") } else { points + verdict }
+        match verdict.shown(one, self.evidence) {
+            Some(text) => points + text,
+            None => format!("{points}verdict: {name}"),
+        }
     }
 }
 
-fn may_quote_faulty_driver(one: &Graded, evidence: &Evidence) -> bool {
-    let has_compile_error = one.verdict.as_deref() == Some("compile_error");
-    let has_crashed_in_driver = one.error_site == ErrorSite::Driver && !has_compile_error;
-    if one.is_verdict_kept || one.withheld == Some(Withheld::Outdated) {
-        return evidence.drivers.contains_key(&one.language) && (has_compile_error || has_crashed_in_driver);
+impl VerdictText {
+    /// Only a proven, current driver is quoted. `None` if the whole failure may be the driver's.
+    fn shown(&self, one: &Graded, evidence: &Evidence) -> Option<&str> {
+        let is_older = one.is_verdict_kept || one.withheld == Some(Withheld::Outdated);
+        let has_older_driver = is_older && evidence.drivers.contains_key(&one.language);
+        if !has_older_driver && !evidence.has_unproven_driver(&one.language) {
+            return Some(&self.whole);
+        }
+        let has_compile_error = one.verdict.as_deref() == Some("compile_error");
+        if one.caveat == Some(Caveat::Problem) || (has_older_driver && has_compile_error) {
+            return None;
+        }
+        Some(self.without_drivers_frames.as_ref().unwrap_or(&self.whole))
     }
-    // A driver that passes some cases compiles, but it can still crash in others.
-    evidence.has_unproven_driver(&one.language) && (one.caveat == Some(Caveat::Problem) || has_crashed_in_driver)
 }
 
 /// Whether the verdict's details would mislead the student, or may quote a faulty driver. The results, which a folder's
@@ -155,25 +180,26 @@ mod tests {
         let evidence = Evidence { drivers, accepted_languages: ["java".to_owned()].into(), ..Evidence::default() };
         let outdated = Some(Withheld::Outdated);
         let doubted = Some(Caveat::Problem);
-        for (language, verdict, error_site, withheld, caveat, is_hidden) in [
-            ("c", "compile_error", ErrorSite::Driver, None, None, false),
-            ("c", "runtime_error", ErrorSite::Unknown, None, None, false),
-            ("c", "runtime_error", ErrorSite::Unknown, None, doubted, true),
-            ("c", "runtime_error", ErrorSite::Driver, None, None, true),
-            ("java", "runtime_error", ErrorSite::Driver, None, None, false),
-            ("java", "compile_error", ErrorSite::OwnFile, outdated, None, true),
-            ("java", "wrong_answer", ErrorSite::Unknown, outdated, None, false),
-            ("cpp", "compile_error", ErrorSite::Unknown, outdated, None, false),
+        let text = VerdictText { whole: "whole".to_owned(), without_drivers_frames: Some("filtered".to_owned()) };
+        for (language, verdict, withheld, caveat, shown) in [
+            ("c", "compile_error", None, None, Some("filtered")),
+            ("c", "runtime_error", None, None, Some("filtered")),
+            ("c", "wrong_answer", None, None, Some("filtered")),
+            ("c", "runtime_error", None, doubted, None),
+            ("java", "runtime_error", None, None, Some("whole")),
+            ("java", "runtime_error", None, doubted, Some("whole")),
+            ("java", "compile_error", outdated, None, None),
+            ("java", "wrong_answer", outdated, None, Some("filtered")),
+            ("cpp", "compile_error", outdated, None, Some("whole")),
         ] {
             let one = Graded {
                 language: language.to_owned(),
                 verdict: Some(verdict.to_owned()),
-                error_site,
                 withheld,
                 caveat,
                 ..Graded::default()
             };
-            assert_eq!(may_quote_faulty_driver(&one, &evidence), is_hidden, "{language}, {verdict}, {error_site:?}");
+            assert_eq!(text.shown(&one, &evidence), shown, "{language}, {verdict}");
         }
     }
 }

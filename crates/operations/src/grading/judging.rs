@@ -57,7 +57,7 @@ pub(super) struct HandInResult {
     pub doubts: Vec<Doubt>,
     pub skipped: BTreeMap<PathBuf, Skip>,
     /// What the student may read of the best try.
-    pub feedback: String,
+    pub feedback: feedback::VerdictText,
     /// Of each try, from before anything else was read of it.
     pub standings: Vec<Standing>,
 }

@@ -14,6 +14,7 @@ use judge_relay_grading::projects::graded::{Graded, Withheld};
 use judge_relay_store::problems::Version;
 use judge_relay_store::reports::result_table::standings;
 
+use super::feedback::VerdictText;
 use super::judging::{HandInResult, Judging};
 use super::mismatches::Mismatches;
 use super::run::Run;
@@ -38,7 +39,7 @@ pub(super) struct Judged {
     pub skipped: Vec<(PathBuf, Skip)>,
     pub doubts: Vec<Doubt>,
     /// By user: what the student may read of the verdict.
-    pub feedback: BTreeMap<String, String>,
+    pub feedback: BTreeMap<String, VerdictText>,
     /// Why the problem cannot judge some hand-ins.
     pub problem_faults: Vec<Warning>,
 }

@@ -1,4 +1,4 @@
-//! Gets the problem's own solutions verified while the class is being judged, unless that has already happened.
+//! Gets the problem's model solutions verified while the class is being judged, unless that has already happened.
 
 use std::collections::BTreeSet;
 

@@ -28,7 +28,9 @@ async fn a_driver_is_checked_in_its_language() {
             &a_driver_that_does_not_compile_gives_no_zeros,
             &a_drivers_syntax_error_ends_the_wait,
             &only_the_students_own_mistake_is_a_zero,
+            &a_broken_header_gives_no_zeros,
             &a_driver_that_crashes_gives_no_zero,
+            &feedback_has_the_exception_without_an_unproven_drivers_lines,
             &a_wrong_signature_breaks_a_verified_driver,
             &python_does_not_vouch_for_the_c_driver,
         ],
@@ -91,6 +93,27 @@ async fn only_the_students_own_mistake_is_a_zero(site: &TestApp<Processes>) {
         let files = files_of(&report);
         assert!(files.contains("2 * typo") && !files.contains("jury"), "{files}");
     }
+}
+
+async fn a_broken_header_gives_no_zeros(site: &TestApp<Processes>) {
+    let with_header = |source: &str| format!("#include \"pair.h\"\n{source}");
+    let driver = C_DRIVER.replace("long twice(long);", &with_header("long twice(long);"));
+    let class = Class::new(site, &[(C_PATH, &driver), ("include/c/pair.h", "struct pair { int a, b; }")]).await;
+    let report = class.grade(&download("a.c", &[&with_header(IN_C)]), "").await;
+    assert_eq!(json!([report["complete"], column(&report, "grade")]), json!([false, [null]]), "{report}");
+
+    class.upload(&[(C_PATH, &driver), ("include/c/pair.h", "struct pair { int a, b; };")]).await;
+    let report = class.grade(&download("a.c", &[&with_header(&IN_C.replace(';', ""))]), "").await;
+    assert_eq!(json!([report["problem_warnings"], column(&report, "grade")]), json!([[], [0.0]]));
+}
+
+async fn feedback_has_the_exception_without_an_unproven_drivers_lines(site: &TestApp<Processes>) {
+    let driver = "from solution import twice  # jury\nprint(twice(int(input())))  # jury";
+    let samples = [("sample1.in", "3"), ("sample1.out", "6"), ("sample2.in", "\n4"), ("sample2.out", "8")];
+    let class = Class::new(site, &[&samples[..], &[(PYTHON_DRIVER.0, driver)]].concat()).await;
+    let programs = [IN_PYTHON, "def twice(n): return n + 2", "def Twice(n): return 2 * n"];
+    let files = files_of(&class.grade(&download("a.py", &programs), "").await);
+    assert!(files.contains("ImportError") && files.contains("ValueError") && !files.contains("jury"), "{files}");
 }
 
 async fn a_driver_that_crashes_gives_no_zero(site: &TestApp<Processes>) {

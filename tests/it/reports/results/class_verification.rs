@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::class::{Class, MODEL, RIGHT_CASE, TWICE, WRONG_CASE, column, download};
 use crate::harness::app::{Processes, TestApp};
 use crate::harness::cases::run_cases;
+use crate::harness::command::run;
 use crate::harness::course::course_site;
 use crate::harness::problems::{upload_zip, zip_of};
 
@@ -18,7 +19,7 @@ async fn a_grading_verifies_the_problem() {
         &site,
         &[
             &each_version_is_verified_once,
-            &a_wrong_solution_only_warns_if_it_passes,
+            &wrong_solutions_only_count_from_the_teachers_verification,
             &slow_solutions_and_missing_languages_are_skipped,
             &a_model_must_keep_the_students_time_limit,
             &a_held_up_verification_is_named_and_reused,
@@ -64,9 +65,14 @@ async fn each_version_is_verified_once(site: &TestApp<Processes>) {
     assert_eq!(verifications(site, &class.id).await.len(), 3);
 }
 
-async fn a_wrong_solution_only_warns_if_it_passes(site: &TestApp<Processes>) {
+async fn wrong_solutions_only_count_from_the_teachers_verification(site: &TestApp<Processes>) {
     let crash = ("submissions/wrong_answer/crash.py", "print(1 // 0)");
     let class = Class::new(site, &[MODEL[0], crash, ("submissions/wrong_answer/four.py", "print(4)")]).await;
+    assert_eq!(class.grade(&download("a.py", &[TWICE]), "").await["warnings"], json!([]));
+    let address = format!("/v1/admin/verifications/{}", verifications(site, &class.id).await[0]);
+    assert_eq!(site.read(&address, "operator").await["skipped"].as_array().unwrap().len(), 2);
+
+    assert!(!run(&site.database, &["problems", "verify", &class.id]).status.success());
     let report = class.grade(&download("a.py", &[TWICE]), "").await;
     let [warning] = &report["warnings"].as_array().unwrap()[..] else { panic!("{report}") };
     assert!(warning.as_str().unwrap().ends_with("against: wrong_answer/four.py"), "{warning}");

@@ -60,7 +60,7 @@ query! {
 
 /// Grades a download from Moodle, Canvas or Blackboard, and returns the grades and the feedback.
 ///
-/// If the problem has solutions that haven't been verified, the grading verifies them too.
+/// If the problem has unverified model solutions, the grading verifies them too.
 ///
 /// The grading stops when the client leaves, when the replica shuts down, or after 30 minutes. The same request
 /// continues it on any replica, and judges nothing twice.

@@ -31,20 +31,25 @@ pub fn review(graded: &mut [Graded], evidence: &Evidence, writes_zeros: bool) ->
     let class = Vec::from_iter(graded.iter().filter(|one| is_current(one)));
     let mut review = Review { evidence, class: &class, findings: Findings::default() };
     review.check_solutions();
-    let drivers = evidence.drivers_of(class.iter().copied());
+    let mut drivers = evidence.drivers_of(class.iter().copied());
+    drivers.retain(|driver| !evidence.is_proven(Scope::Driver(driver)));
+    for driver in &drivers {
+        review.check_driver_breaks_hand_ins(Scope::Driver(driver));
+    }
     if !review.check_class_earns() {
         review.check_cases(Scope::Everyone);
-        for driver in drivers.into_iter().filter(|driver| !evidence.is_proven(Scope::Driver(driver))) {
+        for driver in drivers {
             review.check_driver_earns(driver);
             review.check_cases(Scope::Driver(driver));
         }
     }
-    let caveats = Vec::from_iter(class.iter().map(|one| review.caveat(one)));
+    let is_doubted = |one: &Graded| review.findings.doubted_zeros.contains(one.program.user.as_str());
+    let caveats = Vec::from_iter(class.iter().map(|one| (review.caveat(one), is_doubted(one))));
     let mut warnings = review.findings.warnings;
     let mut withheld = 0;
-    for (one, caveat) in graded.iter_mut().filter(|one| is_current(one)).zip(caveats) {
+    for (one, (caveat, is_doubted)) in graded.iter_mut().filter(|one| is_current(one)).zip(caveats) {
         one.caveat = caveat;
-        if caveat == Some(Caveat::Problem) && !writes_zeros {
+        if is_doubted && !writes_zeros {
             one.withheld = Some(Withheld::UnprovenZero);
             withheld += 1;
         }
@@ -67,6 +72,9 @@ struct Findings<'a> {
     doubted_cases: BTreeSet<(Scope<'a>, usize)>,
     /// The users whose zero may be the problem's fault.
     doubted_zeros: BTreeSet<&'a str>,
+    /// The drivers that may be causing the compile errors in the students' files.
+    breaking_drivers: BTreeSet<Scope<'a>>,
+    nobody_earns: bool,
 }
 
 impl<'a> Review<'a> {
@@ -77,9 +85,13 @@ impl<'a> Review<'a> {
         self.findings.doubted_cases.extend(failed_cases.map(|number| (Scope::Everyone, number)));
         for model in failed.into_iter().take(FAILED_MODELS_NAMED).cloned() {
             let cases = self.named(model.failed_cases());
+            let suspect_driver = self.suspect_driver(&model);
             self.findings.warnings.push(match model.verdict {
                 _ if cases.is_empty() => Warning::ModelFails { model },
-                Some(verdict) if is_wrong_output(verdict) => Warning::ModelIsWrong { model, cases },
+                Some(verdict) if is_wrong_output(verdict) => match suspect_driver {
+                    Some(driver) => Warning::ModelIsWrongIn { language: driver.to_owned(), model, cases },
+                    None => Warning::ModelIsWrong { model, cases },
+                },
                 _ => Warning::ModelIsAborted { model, cases },
             });
         }
@@ -104,6 +116,48 @@ impl<'a> Review<'a> {
             || self.class.iter().any(|one| one.language == model.language && !one.is_accepted())
     }
 
+    /// A failed model solution's driver, if only programs without it have confirmed the expected outputs.
+    fn suspect_driver(&self, model: &Solution) -> Option<&'a str> {
+        let evidence = self.evidence;
+        let scope @ Scope::Driver(driver) = evidence.scope_of(&model.language) else { return None };
+        let passes_elsewhere =
+            |number| evidence.vouches_for(Scope::Everyone, number) && !evidence.vouches_for(scope, number);
+        model.failed_cases().all(passes_elsewhere).then_some(driver)
+    }
+
+    /// A compiler often reports a mistake in the problem's header or class at the student's line that uses it.
+    fn check_driver_breaks_hand_ins(&mut self, scope: Scope<'a>) {
+        let group = self.group(scope);
+        let has_site = |site| group.iter().any(|one| one.error_site == site);
+        let dependent = group.iter().filter(|one| matches!(one.error_site, ErrorSite::DependentFile | ErrorSite::Both));
+        let mut errors = dependent.filter_map(|one| one.diagnosis.first_cause()?.compile_error());
+        let mut seen = BTreeSet::new();
+        let is_error_repeated = errors.any(|error| !seen.insert(error));
+        let is_broken = has_site(ErrorSite::Both)
+            || self.evidence.models(scope).any(|model| model.verdict == Some(Verdict::CompileError));
+        // A hand-in with errors only in the driver shows that the students' files can compile.
+        if !self.has_worked(scope) && (is_error_repeated || (is_broken && !has_site(ErrorSite::Driver))) {
+            self.findings.breaking_drivers.insert(scope);
+        }
+    }
+
+    /// The site of a hand-in's error, given what the class shows about its driver.
+    fn error_site(&self, one: &Graded) -> ErrorSite {
+        let is_breaking = self.findings.breaking_drivers.contains(&self.evidence.scope_of(&one.language));
+        match one.error_site {
+            ErrorSite::DependentFile | ErrorSite::Both if is_breaking => ErrorSite::Driver,
+            ErrorSite::DependentFile | ErrorSite::Both => ErrorSite::OwnFile,
+            other => other,
+        }
+    }
+
+    /// Whether a hand-in or a model solution has passed a case.
+    fn has_worked(&self, scope: Scope<'_>) -> bool {
+        let of_hand_ins = self.group(scope).into_iter().flat_map(|one| &one.cases);
+        let of_models = self.evidence.models(scope).flat_map(|model| &model.cases);
+        of_hand_ins.chain(of_models).any(|result| result.has_credit())
+    }
+
     /// Returns whether it warned. No verification can tell that the teacher has chosen the wrong problem.
     fn check_class_earns(&mut self) -> bool {
         let Review { evidence, class, .. } = *self;
@@ -111,8 +165,9 @@ impl<'a> Review<'a> {
         if is_alarming {
             self.findings.warnings.push(Warning::NobodyEarns { count: class.len(), usual_cause: usual_cause(class) });
             let unproven = class.iter().filter(|one| !evidence.is_proven(evidence.scope_of(&one.language)));
-            let doubted = unproven.filter(|one| one.error_site != ErrorSite::OwnFile);
-            self.findings.doubted_zeros.extend(doubted.map(|one| one.program.user.as_str()));
+            let doubted = Vec::from_iter(unproven.filter(|one| self.error_site(one) != ErrorSite::OwnFile));
+            self.findings.doubted_zeros.extend(doubted.iter().map(|one| one.program.user.as_str()));
+            self.findings.nobody_earns = true;
         }
         is_alarming
     }
@@ -124,12 +179,11 @@ impl<'a> Review<'a> {
         if !zeros.iter().all(|one| one.is_zero()) {
             return;
         }
-        let models = Vec::from_iter(self.evidence.models(scope).filter(|model| model.verdict.is_some()));
-        let results = zeros.iter().map(|one| &one.cases).chain(models.iter().map(|model| &model.cases));
-        let has_worked = results.flatten().any(|result| result.has_credit());
-        zeros.retain(|one| one.error_site != ErrorSite::OwnFile);
+        let has_model = self.evidence.models(scope).any(|model| model.verdict.is_some());
+        let has_worked = self.has_worked(scope);
+        zeros.retain(|one| self.error_site(one) != ErrorSite::OwnFile);
         if zeros.len() < ZEROS_MIN {
-            zeros.retain(|one| !has_worked && (one.error_site == ErrorSite::Driver || !models.is_empty()));
+            zeros.retain(|one| !has_worked && (self.error_site(one) == ErrorSite::Driver || has_model));
         }
         if !zeros.is_empty() {
             let warning = Warning::NobodyEarnsIn { language: driver.to_owned(), usual_cause: usual_cause(&zeros) };
@@ -162,7 +216,8 @@ impl<'a> Review<'a> {
     }
 
     fn caveat(&self, one: &Graded) -> Option<Caveat> {
-        if self.findings.doubted_zeros.contains(one.program.user.as_str()) {
+        let may_be_other_problem = self.findings.nobody_earns && self.error_site(one) != ErrorSite::OwnFile;
+        if may_be_other_problem || self.findings.doubted_zeros.contains(one.program.user.as_str()) {
             return Some(Caveat::Problem);
         }
         let own_scope = self.evidence.scope_of(&one.language);

@@ -3,6 +3,7 @@
 use super::CaseResult::{Failed, NotRun, Partial, Passed};
 use super::*;
 use crate::grades::evidence::Unchecked;
+use crate::projects::causes::{Diagnosis, Symptoms};
 
 const RIGHT: &[CaseResult] = &[Passed, Passed];
 const HALF: &[CaseResult] = &[Passed, Failed];
@@ -23,6 +24,16 @@ fn students(count: usize, language: &str, cases: &[CaseResult]) -> Vec<Graded> {
 
 fn not_compiling(count: usize, error_site: ErrorSite) -> Vec<Graded> {
     students(count, "c", &[]).into_iter().map(|one| Graded { error_site, ..one }).collect()
+}
+
+/// Each has its error on another line.
+fn with_errors(errors: &[&str], error_site: ErrorSite) -> Vec<Graded> {
+    let one = |(line, error)| {
+        let compile_message = &format!("solution.c:{line}:1: error: {error}");
+        let diagnosis = Diagnosis::of(&Symptoms { verdict: "compile_error", compile_message, ..Symptoms::default() });
+        Graded { diagnosis, ..not_compiling(1, error_site).remove(0) }
+    };
+    errors.iter().enumerate().map(one).collect()
 }
 
 fn model(language: &str, cases: &[CaseResult]) -> Solution {
@@ -123,8 +134,23 @@ fn a_failed_model_is_named_once() {
             (warnings.clone(), "2".repeat(count))
         );
     }
+}
+
+#[test]
+fn a_model_that_fails_a_confirmed_case_points_to_its_driver() {
+    let failed = model("c", HALF);
     let class = [students(1, "c", HALF), students(1, "python", HALF)];
-    assert_eq!(reviewed(&class, &with_drivers(&[failed, model("python", RIGHT)])), (warnings, "2.".to_owned()));
+    let solutions = [failed.clone(), model("python", RIGHT)];
+    let warning = Warning::ModelIsWrongIn { language: "c".to_owned(), model: failed.clone(), cases: even() };
+    assert_eq!(reviewed(&class, &with_drivers(&solutions)), (vec![warning], "2.".to_owned()));
+
+    for evidence in [
+        without_drivers(&solutions),
+        with_drivers(&[failed.clone(), model("python", HALF)]),
+        with_drivers(&[failed.clone(), model("c", RIGHT)]),
+    ] {
+        assert_eq!(reviewed(&class, &evidence).0[0], Warning::ModelIsWrong { model: failed.clone(), cases: even() });
+    }
 }
 
 #[test]
@@ -159,9 +185,9 @@ fn a_class_of_zeros_needs_a_pass() {
     for (evidence, writes_zeros, marks) in [
         (without_drivers(&[]), false, "www"),
         (without_drivers(&[]), true, "ppp"),
-        (without_drivers(&in_python), false, "..."),
+        (without_drivers(&in_python), false, "ppp"),
         (with_drivers(&in_python), false, "www"),
-        (with_drivers(&[model("c", RIGHT)]), false, "..."),
+        (with_drivers(&[model("c", RIGHT)]), false, "ppp"),
     ] {
         let (warnings, came) = reviewed_with(&three, &evidence, writes_zeros);
         assert_eq!((&warnings[0], came.as_str()), (&Warning::NobodyEarns { count: 3, usual_cause: None }, marks));
@@ -169,6 +195,7 @@ fn a_class_of_zeros_needs_a_pass() {
     let with_own_mistake = [not_compiling(2, ErrorSite::Driver), not_compiling(1, ErrorSite::OwnFile)];
     assert_eq!(reviewed(&with_own_mistake, &with_drivers(&[])).1, "ww.");
     assert_healthy(&[students(2, "c", WRONG)], &without_drivers(&[]));
+    assert_healthy(&[students(3, "c", WRONG), students(1, "c", HALF)], &without_drivers(&in_python));
 }
 
 #[test]
@@ -183,6 +210,27 @@ fn an_error_in_a_driver_that_never_worked_gives_no_zero() {
     let passes_only_a_sample = vec![Graded { score: None, ..students(1, "c", HALF).remove(0) }];
     assert_healthy(&[not_compiling(1, ErrorSite::Driver), passes_only_a_sample], &in_python);
     assert_healthy(&[not_compiling(3, ErrorSite::OwnFile), others], &in_python);
+}
+
+#[test]
+fn a_driver_can_cause_errors_in_the_students_files() {
+    let in_python = with_drivers(&[model("python", RIGHT)]);
+    let others = students(1, "python", RIGHT);
+    let same = |count| with_errors(&vec!["unknown type name 'node'"; count], ErrorSite::DependentFile);
+    let in_both = with_errors(&["expected ';' before 'int'"], ErrorSite::Both);
+    let broken_model = with_drivers(&[Solution { verdict: Some(Verdict::CompileError), ..model("c", &[]) }]);
+    assert_eq!(reviewed(&[same(2), others.clone()], &in_python).1, "ww.");
+    assert_eq!(reviewed(&[same(4)], &in_python).1, "wwww");
+    assert_eq!(reviewed(&[in_both.clone(), others.clone()], &in_python).1, "w.");
+    assert_eq!(reviewed(&[same(1)], &broken_model).1, "w");
+    assert_eq!(reviewed(&[in_both, not_compiling(1, ErrorSite::Driver)], &in_python).1, ".w");
+    assert_eq!(reviewed(&[not_compiling(1, ErrorSite::OwnFile)], &broken_model).1, ".");
+
+    let typos = with_errors(&["'a' undeclared", "'b' undeclared", "expected ';'"], ErrorSite::DependentFile);
+    assert_healthy(&[typos, others.clone()], &in_python);
+    assert_healthy(&[with_errors(&["expected ';'"; 3], ErrorSite::OwnFile), others.clone()], &in_python);
+    assert_healthy(&[same(3), students(1, "c", HALF)], &in_python);
+    assert_healthy(&[same(3), others], &with_drivers(&[model("c", RIGHT)]));
 }
 
 #[test]

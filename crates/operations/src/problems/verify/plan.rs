@@ -19,8 +19,7 @@ use crate::problems::sources;
 use crate::problems::support::Support;
 use crate::{OperationError, Outcome, Session};
 
-const TOO_SLOW_FOR_GRADING: &str =
-    "a grading doesn't run wrong solutions on every case; verify the problem yourself to judge this one";
+const NOT_A_MODEL: &str = "a grading only runs the model solutions; verify the problem yourself to judge this one";
 
 #[derive(Default, Serialize, Deserialize)]
 pub struct Plan {
@@ -73,7 +72,7 @@ pub struct Entry {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Requester {
     Operator,
-    /// A class is waiting, so it skips the solutions that could take far longer than a hand-in.
+    /// A class is waiting, so it only runs the model solutions. A wrong one can use up the time limit on every case.
     Grading,
 }
 
@@ -190,8 +189,8 @@ impl Plan {
                 self.skipped.push(SkippedSolution { path, reason });
             } else if must_work && !works(language) {
                 self.skipped.push(SkippedSolution { path, reason: format!("no sandbox has the language {language}") });
-            } else if is_for_grading && entry.is_decided_by_worst_case(version) {
-                self.skipped.push(SkippedSolution { path, reason: TOO_SLOW_FOR_GRADING.to_owned() });
+            } else if is_for_grading && entry.label != Label::Accepted {
+                self.skipped.push(SkippedSolution { path, reason: NOT_A_MODEL.to_owned() });
             } else {
                 self.entries.push(entry);
             }
