@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 use super::class::{Class, MODEL, RIGHT_CASE, TWICE, WRONG_CASE, column, download};
 use crate::harness::app::{Processes, TestApp};
 use crate::harness::cases::run_cases;
-use crate::harness::command::run;
 use crate::harness::course::course_site;
 use crate::harness::problems::{upload_zip, zip_of};
 
@@ -72,7 +71,8 @@ async fn wrong_solutions_only_count_from_the_teachers_verification(site: &TestAp
     let address = format!("/v1/admin/verifications/{}", verifications(site, &class.id).await[0]);
     assert_eq!(site.read(&address, "operator").await["skipped"].as_array().unwrap().len(), 2);
 
-    assert!(!run(&site.database, &["problems", "verify", &class.id]).status.success());
+    let verified = site.command(&["problems", "verify", &class.id]).output().unwrap();
+    assert_eq!(verified.status.code(), Some(1), "{verified:?}");
     let report = class.grade(&download("a.py", &[TWICE]), "").await;
     let [warning] = &report["warnings"].as_array().unwrap()[..] else { panic!("{report}") };
     assert!(warning.as_str().unwrap().ends_with("against: wrong_answer/four.py"), "{warning}");
