@@ -287,7 +287,7 @@ fn stored_times_are_the_databases_and_nobody_waits_for_a_notification() {
 fn no_work_stream_is_trimmed() {
     assert_none(&absent("crates/stream/src", &["maxlen"], "what nobody has acked would be lost"));
     let trims = code(&text_of("crates/stream/src/scripts.rs")).filter(|(_, line)| line.contains("XTRIM")).count();
-    assert_eq!(trims, 1, "events are trimmed by age, and nothing else is trimmed");
+    assert_eq!(trims, 2, "events are trimmed by age and for memory, and nothing else is trimmed");
 }
 
 #[test]

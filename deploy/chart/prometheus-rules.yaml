@@ -133,6 +133,16 @@ groups:
             At 100 % they are deleted. Repair or remove the consumer. To gain time, raise JUDGE_RELAY_KEEP_EVENTS_DAYS, or
             JUDGE_RELAY_EVENTS_AGE_MS for a group.
 
+      - alert: JudgeRelayGroupFillsRedis
+        expr: max by (name) (judge_relay_group_fills_redis) == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: 'Redis is running out of memory because the consumer group {{ $labels.name }} is behind'
+          action: >-
+            Judging stops when Redis is full. Get the group's consumers to read and acknowledge their events, remove the group with
+            XGROUP DESTROY if nobody uses it, or raise maxmemory.
+
       - alert: JudgeRelayDeadLetters
         expr: max by (cause) (judge_relay_dead_letters_open) > 0
         for: 1m

@@ -33,6 +33,7 @@ use super::recovery::pel_reaper::PelReaper;
 use super::recovery::reconciler::Reconciler;
 use super::upkeep::archive_writer::ArchiveWriter;
 use super::upkeep::counter_keeper::CounterKeeper;
+use super::upkeep::event_trimmer::EventTrimmer;
 use super::upkeep::retention_sweeper::RetentionSweeper;
 use super::upkeep::search_indexer::SearchIndexer;
 use super::upkeep::statistics_keeper::StatisticsKeeper;
@@ -97,6 +98,7 @@ pub(crate) fn all(
     starter.periodic(&relay, RejudgeRunner::new)?;
     starter.periodic(&relay, VerificationRunner::new)?;
     let sweeper = starter.periodic(&relay, RetentionSweeper)?;
+    starter.periodic(&relay, EventTrimmer)?;
     let archive_writer = starter.periodic(&relay, ArchiveWriter)?;
     starter.periodic(&relay, Steward::factory(registry.clone()))?;
 

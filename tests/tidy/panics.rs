@@ -37,6 +37,7 @@ const COPYING: &[&str] = &[
     "callback_sender",
     "counter_keeper",
     "event_log_writer",
+    "event_trimmer",
     "loss_detector",
     "outbox_poller",
     "own_event_forwarder",

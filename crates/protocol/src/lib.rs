@@ -38,6 +38,7 @@ pub mod link;
 mod outbox_cause;
 pub mod position;
 pub mod random;
+pub mod redis_memory;
 pub mod stall;
 pub mod states;
 pub mod token;

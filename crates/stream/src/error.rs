@@ -45,6 +45,14 @@ impl StreamError {
         StreamError::Unavailable { cause: HealthCause::RedisUnreachable, message: message.into() }
     }
 
+    /// An error reply that a script has passed on as text.
+    pub fn of_reply(reply: &str) -> StreamError {
+        StreamError::Unavailable {
+            cause: cause_of_code(reply.split(' ').next().unwrap_or_default()),
+            message: reply.to_owned(),
+        }
+    }
+
     /// What the status reports.
     pub const fn cause(&self) -> HealthCause {
         match self {
@@ -92,9 +100,16 @@ pub(super) fn classify(error: RedisError, key: &str) -> StreamError {
 pub(super) fn cause_of(error: &RedisError) -> HealthCause {
     let of_pipeline = error.clone().into_server_errors();
     match error.code().or_else(|| Some(of_pipeline.as_deref()?.first()?.1.code())) {
-        Some("OOM") => HealthCause::RedisFull,
-        Some("READONLY" | "MASTERDOWN" | "NOREPLICAS" | "MISCONF" | "NOPERM") => HealthCause::RedisReadOnly,
+        Some(code) => cause_of_code(code),
         None if error.is_io_error() && TlsFailure::of(&error.to_string()).is_none() => HealthCause::RedisUnreachable,
+        None => HealthCause::RedisError,
+    }
+}
+
+fn cause_of_code(code: &str) -> HealthCause {
+    match code {
+        "OOM" => HealthCause::RedisFull,
+        "READONLY" | "MASTERDOWN" | "NOREPLICAS" | "MISCONF" | "NOPERM" => HealthCause::RedisReadOnly,
         _ => HealthCause::RedisError,
     }
 }

@@ -9,6 +9,7 @@ mod diagnosis;
 mod entry;
 mod error;
 mod history;
+mod memory;
 mod notes;
 mod own_events;
 mod replies;
@@ -28,6 +29,7 @@ pub use error::{StreamError, StreamResult};
 use judge_relay_base::dns::DnsFault;
 use judge_relay_base::per_thread::PerThread;
 use judge_relay_protocol::Destination;
+pub use memory::{BlockingGroup, Shortage};
 pub use notes::{Position, StoredPosition};
 pub use own_events::OwnEventOut;
 use redis::streams::{StreamPendingCountReply, StreamReadOptions, StreamReadReply};
@@ -42,6 +44,9 @@ use self::replies::{appended, entries_of, entry_of};
 
 /// The consumer group of all our streams.
 pub const GROUP: &str = "judge-relay";
+
+/// The streams that users read.
+pub const EVENT_STREAMS: &[Destination] = &[Destination::EVENTS, Destination::OWN_EVENTS];
 
 /// Access to the streams, with a timeout on every operation.
 #[derive(Clone)]
@@ -368,7 +373,7 @@ impl Streams {
         let first: redis::streams::StreamRangeReply =
             connection.xrange_count(&key, "-", "+", 1).await.map_err(|error| classify(error, &key))?;
         let oldest_ms = first.ids.first().and_then(|id| id.id.split('-').next()?.parse().ok());
-        let pending = if [Destination::EVENTS, Destination::OWN_EVENTS].contains(destination) {
+        let pending = if EVENT_STREAMS.contains(destination) {
             0
         } else {
             let reply: redis::streams::StreamPendingReply =
@@ -380,15 +385,12 @@ impl Streams {
 
     /// Deletes the entries of both event streams that were appended longer ago than `age`.
     pub async fn trim_events(&self, age: Duration) -> StreamResult<()> {
-        let key = self.key(&Destination::EVENTS);
+        let mut call = scripts::TRIM.arg(u64::try_from(age.as_millis()).unwrap_or(u64::MAX));
+        for stream in EVENT_STREAMS {
+            call.key(self.key(stream)).key(self.trimmed_key(stream));
+        }
         let mut connection = self.connection().await?;
-        scripts::TRIM
-            .key(&key)
-            .key(self.key(&Destination::OWN_EVENTS))
-            .arg(u64::try_from(age.as_millis()).unwrap_or(u64::MAX))
-            .invoke_async(&mut **connection)
-            .await
-            .map_err(|error| classify(error, &key))
+        call.invoke_async(&mut **connection).await.map_err(|error| classify(error, "of the events"))
     }
 }
 

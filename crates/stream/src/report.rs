@@ -10,10 +10,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::error::classify;
-use super::{Connection, StreamResult, Streams};
-
-/// The streams that users read.
-const EVENT_STREAMS: &[Destination] = &[Destination::EVENTS, Destination::OWN_EVENTS];
+use super::{Connection, EVENT_STREAMS, StreamResult, Streams};
 
 /// One stream.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]

@@ -7,8 +7,20 @@ use redis::aio::MultiplexedConnection;
 use redis::{RedisResult, Script};
 
 /// Every script.
-static ALL: [&LazyLock<Script>; 11] =
-    [&APPEND, &APPEND_OWN, &ACK, &TAKE_OVER, &GIVE_UP, &DELETE_CONSUMERS, &BUFFER, &TRIM, &ADOPT, &UNTRIMMED, &REPLACE];
+static ALL: [&LazyLock<Script>; 12] = [
+    &APPEND,
+    &APPEND_OWN,
+    &ACK,
+    &TAKE_OVER,
+    &GIVE_UP,
+    &DELETE_CONSUMERS,
+    &BUFFER,
+    &TRIM,
+    &TRIM_EARLY,
+    &ADOPT,
+    &UNTRIMMED,
+    &REPLACE,
+];
 
 /// `redis.pcall` and `redis.call`, whose errors name the command. Redis 7.0 does not say which one an ACL has refused.
 const CALLS: &str = r"
@@ -146,13 +158,61 @@ return id or 'missing'
     )
 });
 
-/// Trims by age on Redis's own clock.
+/// Trims by age on Redis's own clock, and forgets an early trim whose entries would have expired by now. KEYS: as for
+/// [`TRIM_EARLY`].
 pub(super) static TRIM: LazyLock<Script> = LazyLock::new(|| {
     script(
         r"
 local now = call('TIME')
 local oldest = tonumber(now[1]) * 1000 - tonumber(ARGV[1])
-for _, key in ipairs(KEYS) do call('XTRIM', key, 'MINID', '~', string.format('%.0f', oldest)) end
+for i = 1, #KEYS, 2 do
+  call('XTRIM', KEYS[i], 'MINID', '~', string.format('%.0f', oldest))
+  local trimmed_ms = tonumber(string.match(call('GET', KEYS[i + 1]) or '', '^%d+'))
+  if trimmed_ms and trimmed_ms < oldest then call('DEL', KEYS[i + 1]) end
+end
+",
+    )
+});
+
+/// Deletes the oldest entries that every group has acknowledged, and returns their number for each stream. It stops at
+/// the same time in all streams, and works when Redis is full. KEYS: each stream and the key that records how far it was
+/// trimmed. ARGV: the most entries per stream, our own group, the memory limit, then the time of the newest entry
+/// that may go from each stream.
+pub(super) static TRIM_EARLY: LazyLock<Script> = LazyLock::new(|| {
+    with_shebang(
+        "#!lua flags=allow-oom",
+        r"
+local function time_of(entry) return tonumber(string.match(entry[1], '^%d+')) end
+local function acknowledged(key, newest)
+  local entries = call('XRANGE', key, '-', newest, 'COUNT', ARGV[1])
+  for _, row in ipairs(#entries > 0 and call('XINFO', 'GROUPS', key) or {}) do
+    local group = {}
+    for i = 1, #row, 2 do group[row[i]] = row[i + 1] end
+    if #entries > 0 and group['name'] ~= ARGV[2] then
+      -- An entry stays pending after it has expired. That one must not hold up the others.
+      local pending = call('XPENDING', key, group['name'], entries[1][1], group['last-delivered-id'], 1)[1]
+      entries = call('XRANGE', key, '-', pending and '(' .. pending[1] or group['last-delivered-id'], 'COUNT', #entries)
+    end
+  end
+  return entries
+end
+local candidates, stop, counts = {}, math.huge, {}
+for i = 1, #KEYS / 2 do
+  local entries = acknowledged(KEYS[2 * i - 1], ARGV[3 + i])
+  if #entries == tonumber(ARGV[1]) then stop = math.min(stop, time_of(entries[#entries])) end
+  candidates[i] = entries
+end
+for i, entries in ipairs(candidates) do
+  while #entries > 0 and time_of(entries[#entries]) > stop do table.remove(entries) end
+  counts[i] = #entries
+  if #entries > 0 then
+    local last = entries[#entries][1]
+    local ms, sequence = string.match(last, '(%d+)-(%d+)')
+    call('XTRIM', KEYS[2 * i - 1], 'MINID', string.format('%s-%.0f', ms, sequence + 1))
+    call('SET', KEYS[2 * i], last .. ' ' .. ARGV[3])
+  end
+end
+return counts
 ",
     )
 });

@@ -17,7 +17,7 @@ use judge_relay_protocol::Destination;
 use judge_relay_protocol::outgoing::unpublishable;
 use judge_relay_store::delivery::outbox::{self, Leased, Published, Unpublished};
 use judge_relay_store::recovery::redis_history;
-use judge_relay_stream::{Appended, EventOut};
+use judge_relay_stream::{Appended, EventOut, StreamError};
 use judge_relay_supervision::{CheckedPolicy, Escalation, PolicyError, catch_item};
 use tokio::time::Instant;
 
@@ -121,6 +121,7 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
             Appended::Refused(why) => {
                 METRICS.outbox_errors_total.with_label_values(&["refused"]).inc();
                 engine.errors.note(NAME, format_args!("Redis refuses an entry: {why}"));
+                engine.health.redis_rejected(&StreamError::of_reply(&why));
                 // WRONGTYPE and ERR concern one stream. Other errors concern the server: it is full, read-only, or
                 // without a disk.
                 if !why.starts_with("WRONGTYPE") && !why.starts_with("ERR") {

@@ -58,8 +58,9 @@ pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
     }
     let events = own_events::logged(&engine.pool, cursor, age, BATCH).await?;
     KillPoint::OwnRead.pass();
+    let appended = engine.streams.append_own(cursor, &events.iter().map(entry).collect::<Vec<_>>()).await;
     // If another replica was faster, that one continues.
-    if !engine.streams.append_own(cursor, &events.iter().map(entry).collect::<Vec<_>>()).await? {
+    if !appended.inspect_err(|error| engine.health.redis_rejected(error))? {
         return Ok(Progress::Idle);
     }
     KillPoint::OwnAppended.pass();

@@ -155,3 +155,8 @@ fn unique(kind: &str) -> String {
 fn outside_every_runtime<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     thread::scope(|scope| scope.spawn(work).join()).unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
+
+/// The manual's rules for the user `relay`, with the password `secret`.
+pub fn documented_acl() -> &'static str {
+    include_str!("../../../docs/operating/stores.md").lines().find_map(|line| line.strip_prefix("user ")).unwrap()
+}

@@ -94,6 +94,12 @@ fn broken_judgers_park_nothing_while_only_one_problem_is_active() {
 
 #[test]
 #[ignore = "slow"]
+fn unread_events_do_not_fill_a_small_redis() {
+    short("small-redis", "unread-events", 3_000);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_single_submission_recovers_from_unreachable() {
     short("recovery", "unreachable", 1);
 }

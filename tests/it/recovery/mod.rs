@@ -4,6 +4,7 @@
 mod copies;
 mod data_loss;
 mod diagnosis;
+mod full_redis;
 mod interleaving;
 mod manual_redis_changes;
 mod metrics;

@@ -113,6 +113,10 @@ metrics! {
     stream_length: IntGaugeVec ["stream"],
     /// 1 while own events wait because their stream is at its size limit.
     own_stream_full: IntGauge,
+    /// Events that were deleted early because Redis was short of memory.
+    events_trimmed_total: IntCounterVec ["stream"],
+    /// 1 while this consumer group's unacknowledged events keep Redis short of memory.
+    group_fills_redis: IntGaugeVec ["name"],
     /// Entries read and not acked.
     stream_pending: IntGaugeVec ["stream"],
     /// Age of a stream's oldest entry since it was appended.

@@ -51,9 +51,10 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
             "日志中写明了达到的限额，该限额不适用于提交和评测结果。请让客户端等待评测结果而不是轮询，调高 JUDGE_RELAY_DATABASE_CONNECTIONS 或日志中的限额，或增加副本。",
         ],
         Internal => ["服务出现内部错误", "该副本的日志中有错误信息。"],
-        RedisFull => {
-            ["Redis 内存已满", "请提高 maxmemory，或降低 `JUDGE_RELAY_EVENTS_AGE_MS`。排队的工作在 PostgreSQL 中等待。"]
-        }
+        RedisFull => [
+            "Redis 内存已满",
+            "请提高 maxmemory，或删除其他应用的数据。如果只在高负载时出现，请降低 `JUDGE_RELAY_DEDUP_TTL_MS`。所有消费组都确认过的事件会由服务自行裁剪。排队的工作在 PostgreSQL 中等待。",
+        ],
         RedisReadOnly => [
             "Redis 不接受写入",
             "请确认它是主节点、副本数量足够、磁盘可写，且 ACL 允许本服务的命令。排队的工作在 PostgreSQL 中等待。",
@@ -241,6 +242,14 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         ConsumerLag => [
             "Webhook 端点 {} 已落后 {}。",
             "请查看其投递的最近错误。事件在 `JUDGE_RELAY_KEEP_EVENTS_DAYS` 之后即使未投递也会被删除。",
+        ],
+        GroupFillsRedis => [
+            "消费组 {} 未确认其事件，Redis 内存即将耗尽",
+            "Redis 内存满后评测会停止。请让该组的消费者读取并确认事件，或提高 maxmemory。如果该组已无人使用，请用 Redis 命令 {} 删除它。",
+        ],
+        EventsTrimmed => [
+            "为了不超出 Redis 的内存上限，流 {} 中的事件目前只保留 {}",
+            "消费组不会漏掉任何事件。如需保留更久，请提高 maxmemory；如可接受较短的时间，请降低 `JUDGE_RELAY_EVENTS_AGE_MS`。",
         ],
         TokenExpiring => [
             "客户端令牌 {} 正在使用，将于 {} 过期",

@@ -274,6 +274,7 @@ pub const DRILLS: &[Drill] = &[
     scenarios::LOST_JOBS,
     scenarios::BROKEN_JUDGERS,
     scenarios::RECOVERY,
+    scenarios::SMALL_REDIS,
     super::own_events::DRILL,
     super::cutover::DRILL,
     super::real_programs::DRILL,

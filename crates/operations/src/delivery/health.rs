@@ -16,6 +16,8 @@ use super::database_disk;
 const REPORTED_MIN: Duration = Duration::from_secs(30);
 /// And this long if only an accepted submission can show that its cause has ended.
 const REPORTED_MAX: Duration = Duration::from_secs(15 * 60);
+/// A write that Redis rejected for lack of memory is reported this long. The publishers retry several times meanwhile.
+const REDIS_FULL_REPORTED: Duration = Duration::from_secs(10);
 
 /// The cause of an error of this pool.
 pub fn of_postgres(pool: &Pool, error: &StoreError) -> StoreFault {
@@ -75,6 +77,7 @@ struct State {
     redis: Probed,
     refusal: Option<(Instant, StoreFault)>,
     read_refusal: Option<(Instant, StoreFault)>,
+    redis_full: Option<(Instant, StoreFault)>,
 }
 
 /// What the probes and the answers to submissions have shown.
@@ -102,6 +105,13 @@ impl Health {
         let works = self.has_just_accepted.swap(false, Ordering::Relaxed);
         state.postgres.note(postgres.filter(|_| !works));
         state.redis.note(redis);
+    }
+
+    /// A write to Redis failed. The probes alone would miss a Redis at its limit, where their few bytes often still fit.
+    pub fn redis_rejected(&self, error: &StreamError) {
+        if error.cause() == HealthCause::RedisFull {
+            self.state().redis_full = Some((Instant::now(), of_redis(error)));
+        }
     }
 
     /// A submission was answered with 5xx.
@@ -138,7 +148,9 @@ impl Health {
         let of_submissions = state.postgres.trouble.as_ref().or(refusal);
         let of_reads =
             state.read_refusal.as_ref().filter(|(at, _)| at.elapsed() < REPORTED_MIN).map(|(_, fault)| fault);
-        let troubles = of_submissions.into_iter().chain(of_reads).chain(&state.redis.trouble);
+        let redis_full = state.redis_full.as_ref().filter(|(at, _)| at.elapsed() < REDIS_FULL_REPORTED);
+        let of_redis = state.redis.trouble.as_ref().or(redis_full.map(|(_, fault)| fault));
+        let troubles = of_submissions.into_iter().chain(of_reads).chain(of_redis);
         HealthReport { hostname: judge_relay_base::environment::hostname(), troubles: troubles.cloned().collect() }
     }
 }

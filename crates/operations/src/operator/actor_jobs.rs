@@ -35,6 +35,7 @@ texts! {
     StorageMonitor "Measures replication slots, tables and the disk."
 
     RetentionSweeper "Deletes expired data in small batches."
+    EventTrimmer "Deletes the oldest events early when Redis nears its memory limit."
     ArchiveWriter "Moves deleted rows from `archive_queue` into the archive's files."
     CounterKeeper "Keeps the counters of submissions and solved problems."
     StatisticsKeeper "Computes the statistics from the submissions' history."
@@ -88,6 +89,7 @@ impl ActorJob {
             | Self::GaugeCollector
             | Self::StorageMonitor => Subject::Operator,
             Self::RetentionSweeper
+            | Self::EventTrimmer
             | Self::ArchiveWriter
             | Self::CounterKeeper
             | Self::StatisticsKeeper

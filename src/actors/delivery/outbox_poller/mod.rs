@@ -106,7 +106,7 @@ impl OutboxPoller {
     pub async fn publish_due(&mut self) -> anyhow::Result<Progress> {
         let batch = self.engine.config.pace.batch;
         if self.last_batch == LastBatch::Failed {
-            self.engine.streams.takes_writes().await?;
+            self.engine.streams.takes_writes().await.inspect_err(|error| self.engine.health.redis_rejected(error))?;
             self.last_batch = LastBatch::Succeeded;
         }
         let claimed_at = Instant::now();

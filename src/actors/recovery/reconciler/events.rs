@@ -89,8 +89,12 @@ pub(super) async fn compare(engine: &Engine, loss: &Loss, history: Option<&str>)
         };
         let ids: Vec<_> = sent.iter().map(|sent| (&*sent.stream_id, sent.event_id)).collect();
         let present = engine.streams.present(&Destination::EVENTS, &ids, history).await?;
-        let absent: Vec<&PublishedEvent> =
-            sent.iter().zip(present).filter(|(_, present)| !present).map(|(sent, _)| sent).collect();
+        // Read last, so that it includes whatever EventTrimmer deleted before the lookup.
+        let trimmed = engine.streams.trimmed(&Destination::EVENTS).await?;
+        let absent: Vec<&PublishedEvent> = (sent.iter().zip(present))
+            .filter(|(sent, present)| !present && !trimmed.is_some_and(|trimmed| trimmed.covers(&sent.stream_id)))
+            .map(|(sent, _)| sent)
+            .collect();
         if !absent.is_empty() {
             due += lost_events::requeue(&engine.pool, &absent).await?;
         }

@@ -12,11 +12,7 @@ use super::{connect, judges_one, on_loopback, port_of, redis_answers, streams, u
 use crate::harness::app::{Processes, TestApp};
 use crate::harness::command::run_on;
 use crate::harness::database::{TestDatabase, rows, until};
-
-/// The manual's rules for the user `relay`, with the password `secret`.
-fn documented_acl() -> &'static str {
-    include_str!("../../../../docs/operating/stores.md").lines().find_map(|line| line.strip_prefix("user ")).unwrap()
-}
+use crate::harness::stores::documented_acl;
 
 async fn judges_before_and_after_a_flush(server: &PrivateRedis, url: &str) -> TestApp<Processes> {
     let service = TestApp::builder().redis_url(url).variable("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}").serve().await;

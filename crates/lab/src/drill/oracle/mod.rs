@@ -7,6 +7,7 @@ mod controller;
 mod database;
 pub mod event_log;
 mod measures;
+pub(super) mod memory;
 pub mod status;
 mod streams;
 mod tables;
@@ -140,9 +141,12 @@ pub async fn examine(
     let live: HashSet<String> = sentences(client, LIVE).await?.into_iter().collect();
     found.extend(streams::forgotten(&mut connection, redis.1, (&live, evidence.consumers_go_after)).await?);
     let stream_events = streams::stream_events(&mut connection, redis.1).await?;
-    let published =
-        "select event_id::text from outbox_events where destination = 'events' and published_at is not null";
-    let published = sentences(client, published).await?;
+    let (ms, sequence) = streams::trimmed_until(&mut connection, redis.1).await?;
+    let published = format!(
+        "select event_id::text from outbox_events where destination = 'events' and published_at is not null
+           and coalesce(string_to_array(stream_id, '-')::numeric[] > array[{ms}, {sequence}]::numeric[], true)"
+    );
+    let published = sentences(client, &published).await?;
     let gone: Vec<&String> = published.iter().filter(|event| !stream_events.events.contains_key(*event)).collect();
     findings.most_entries_of_an_event = stream_events.events.values().copied().max().unwrap_or_default();
     findings.events_gone = gone.len() as u64;

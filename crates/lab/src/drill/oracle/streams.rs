@@ -85,6 +85,15 @@ pub(super) async fn forgotten(
     Ok(found)
 }
 
+/// The ID of the last event that the service trimmed because Redis was short of memory, or zeros.
+pub(super) async fn trimmed_until(connection: &mut MultiplexedConnection, prefix: &str) -> anyhow::Result<(u64, u64)> {
+    let record: Option<String> =
+        redis::cmd("GET").arg(format!("{prefix}:events:trimmed")).query_async(connection).await?;
+    let Some(record) = record else { return Ok((0, 0)) };
+    let mut numbers = record.split(['-', ' ']);
+    Ok((numbers.next().unwrap_or_default().parse()?, numbers.next().unwrap_or_default().parse()?))
+}
+
 /// What consumers could have read.
 #[derive(Debug, Default)]
 pub(super) struct StreamEvents {

@@ -1,10 +1,11 @@
-//! Scripted drills of the controller side. Each variant runs in an environment of its own, is judged from the fake controller's records, and ends
+//! Scripted drills, mostly of the controller side. Each variant runs in an environment of its own, is judged from the fake controller's records, and ends
 //! with the oracle.
 
 mod context;
 mod failures;
 mod held_jobs;
 mod priority;
+mod small_redis;
 
 use std::time::{Duration, SystemTime};
 
@@ -40,6 +41,7 @@ enum Scenario {
         problems: usize,
     },
     Recovery(Outage),
+    SmallRedis,
 }
 
 /// One run of a scenario.
@@ -179,6 +181,15 @@ pub(super) const RECOVERY: Drill = drill(
     ],
 );
 
+pub(super) const SMALL_REDIS: Drill = drill(
+    "small-redis",
+    "Redis's memory limit",
+    "Redis has room for a tenth of the events, and nobody reads them. Judging must continue, and no event may be \
+     published twice.",
+    20_000,
+    &[variant("unread-events", 16, Scenario::SmallRedis)],
+);
+
 /// Runs the requested variants one after another, and adds their reports up.
 pub(super) async fn run(variants: &[Variant], parameters: &DrillParameters<'_>) -> anyhow::Result<DrillReport> {
     let is_requested = |variant: &&Variant| parameters.variant.is_none_or(|name| name == variant.name);
@@ -240,6 +251,7 @@ async fn play(scenario: Scenario, baseline: f64, context: &Context<'_>) -> anyho
         Scenario::Lost(loss) => failures::lost_jobs(context, loss).await,
         Scenario::BrokenJudgers { broken, problems } => failures::broken_judgers(context, broken, problems).await,
         Scenario::Recovery(outage) => failures::recovery(context, outage).await,
+        Scenario::SmallRedis => small_redis::unread_events(context).await,
     }
 }
 
@@ -255,6 +267,7 @@ fn plan(variant: &Variant, is_short: bool) -> Plan {
         // The full form shows that new submissions do not wait until the old jobs count as lost.
         Scenario::Lost(_) if is_short => quick_losses.to_vec(),
         Scenario::Recovery(_) => quick_losses.to_vec(),
+        Scenario::SmallRedis => vec![("JUDGE_RELAY_DEDUP_TTL_MS", small_redis::DEDUP_TTL_MS)],
         Scenario::Priority(_) | Scenario::Slow(_) | Scenario::Lost(_) => Vec::new(),
     };
     if variant.has_observer_key {
@@ -265,6 +278,7 @@ fn plan(variant: &Variant, is_short: bool) -> Plan {
     let breaks = match variant.scenario {
         // Checkers of several problems that fail while nothing else is judged look like broken workers.
         Scenario::Priority(_) | Scenario::Unlimited(_) | Scenario::BrokenChecker { problems: 1 } => None,
+        Scenario::SmallRedis => Some(Part::Redis),
         _ => Some(Part::Judge),
     };
     let calm = Switches { judge_parallel: variant.judgers, ..Switches::default() };

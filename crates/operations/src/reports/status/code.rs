@@ -84,6 +84,8 @@ named_enum! {
         WebhookPaused = "webhook_paused",
         WebhookParked = "webhook_parked",
         ConsumerLag = "consumer_lag",
+        GroupFillsRedis = "group_fills_redis",
+        EventsTrimmed = "events_trimmed",
         TokenExpiring = "token_expiring",
         TokenExpired = "token_expired",
     }
@@ -147,7 +149,8 @@ impl NoticeCode {
                 outage(Everyone, &[PostgresSlow, ActorFailing, GaugesMissing, ConsumerLag, ResultsUndelivered])
             }
             PostgresSlow | PostgresDenied => outage(Everyone, &[ActorFailing, GaugesMissing]),
-            RedisUnreachable | RedisFull | RedisReadOnly | RedisError => {
+            RedisFull => outage(Everyone, &[ActorFailing, GaugesMissing, ConsumerLag, EventsTrimmed]),
+            RedisUnreachable | RedisReadOnly | RedisError => {
                 outage(Everyone, &[ActorFailing, GaugesMissing, ConsumerLag])
             }
             PostgresError | Overloaded | Internal => outage(Everyone, &[]),
@@ -223,7 +226,8 @@ impl NoticeCode {
             WebhookDisabled => note(Nobody, &[WebhookPaused, WebhookParked, ConsumerLag]),
             WebhookPaused => note(Few, &[ConsumerLag]),
             WebhookParked => note(Few, &[]),
-            ConsumerLag => note(Nobody, &[]),
+            GroupFillsRedis => urgent(Many, &[ConsumerLag]),
+            ConsumerLag | EventsTrimmed => note(Nobody, &[]),
             // Clients' tokens
             TokenExpiring => note(Nobody, &[]),
             TokenExpired => urgent(Everyone, &[]),

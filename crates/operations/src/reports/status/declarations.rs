@@ -69,7 +69,9 @@ impl NoticeCode {
             Internal => ["the service has an internal error", "The log of that replica has the error."],
             RedisFull => [
                 "Redis is full",
-                "Raise maxmemory, or lower JUDGE_RELAY_EVENTS_AGE_MS. Queued work waits in PostgreSQL.",
+                "Raise maxmemory, or remove other applications' data. If this only happens under heavy load, lower \
+                 JUDGE_RELAY_DEDUP_TTL_MS. The service trims its events once every consumer group has acknowledged \
+                 them. Queued work waits in PostgreSQL.",
             ],
             RedisReadOnly => [
                 "Redis takes no writes",
@@ -345,6 +347,16 @@ impl NoticeCode {
                 "The webhook endpoint {} is {} behind.",
                 "Check the last error of its deliveries. Events are deleted after JUDGE_RELAY_KEEP_EVENTS_DAYS, even \
                  if undelivered.",
+            ],
+            GroupFillsRedis => [
+                "Redis is running out of memory because the consumer group {} hasn't acknowledged its events",
+                "Judging stops when Redis is full. Get the group's consumers to read and acknowledge their events, or \
+                 raise maxmemory. If nobody uses the group, remove it with the Redis command {}.",
+            ],
+            EventsTrimmed => [
+                "To stay within Redis's memory limit, the stream {} is keeping events for only {}",
+                "Consumer groups don't miss any events. To keep events longer, raise maxmemory. To accept the shorter \
+                 time, lower JUDGE_RELAY_EVENTS_AGE_MS.",
             ],
             TokenExpiring => [
                 "The client token {} is in use and expires at {}",

@@ -18,6 +18,8 @@ pub(super) enum Subject {
         name: String,
     },
     Slot(String),
+    /// A consumer group, with its stream.
+    Group(String),
 }
 
 fn stands_for(notice: &Notice, other: &Notice) -> bool {

@@ -17,7 +17,7 @@ use judge_relay_store::recovery::copies::decision;
 use judge_relay_store::recovery::data_losses::{self, DataLoss};
 use judge_relay_store::reports::storage::{self, Storage};
 use judge_relay_store::{Pool, StoreError, StoreResult};
-use judge_relay_stream::Streams;
+use judge_relay_stream::{BlockingGroup, Shortage, Streams};
 
 use super::notice::ranked;
 use super::{Notice, NoticeCode as C, StatusText as T, Subject};
@@ -62,6 +62,7 @@ pub struct StoreFacts {
     /// Empty for a tenant's token.
     rights: Vec<WrongRights>,
     consumers: Vec<ConsumerLag>,
+    shortage: Shortage,
     /// Empty for a tenant's token: it describes the whole server.
     storage: Storage,
     /// How to move the data of `up` to a newer PostgreSQL. None for a tenant's token.
@@ -86,6 +87,7 @@ impl StoreFacts {
         drop(connection);
         Ok(StoreFacts {
             consumers,
+            shortage: Shortage::default(),
             missing_rows,
             is_partial: false,
             is_unreadable: false,
@@ -161,12 +163,24 @@ impl StoreFacts {
         }
     }
 
-    /// Adds the lag of the consumer groups, if Redis answers, and what is wrong with the lookup of Redis.
+    /// Adds the consumer groups' lag and any shortage of memory, if Redis responds, and any failures to look up its host.
     pub async fn add_groups(&mut self, streams: &Streams) {
-        if let Ok(Ok(lags)) = tokio::time::timeout(REDIS_LIMIT / 2, streams.group_lags()).await {
+        let (lags, shortage) = tokio::join!(
+            tokio::time::timeout(REDIS_LIMIT / 2, streams.group_lags()),
+            tokio::time::timeout(REDIS_LIMIT, streams.shortage())
+        );
+        if let Ok(Ok(lags)) = lags {
             self.consumers.extend(lags);
         }
+        if let Ok(Ok(shortage)) = shortage {
+            self.add_shortage(shortage);
+        }
         self.dns_faults.extend(streams.dns_faults());
+    }
+
+    /// Adds what a shortage of Redis's memory is doing to the events.
+    pub fn add_shortage(&mut self, shortage: Shortage) {
+        self.shortage = shortage;
     }
 
     /// Adds what the answering process knows.
@@ -235,6 +249,10 @@ impl StoreFacts {
         found.extend(self.of_dns());
         found.extend(self.copies());
         found.extend(self.consumers.iter().filter(|lag| lag.seconds > LAG_SECONDS_MAX).map(lagging));
+        found.extend(self.shortage.blocking_groups.iter().map(blocking));
+        found.extend(self.shortage.shortened.iter().map(|(stream, kept)| {
+            Notice::new(C::EventsTrimmed, [Argument::verbatim(stream), Argument::seconds(kept.as_secs_f64())])
+        }));
         found.extend(self.losses.iter().map(|loss| lost(loss, &self.tenant)));
         found.extend(super::storage::problems(&self.storage));
         ranked(found)
@@ -366,11 +384,17 @@ fn lost(loss: &DataLoss, tenant: &str) -> Notice {
     Notice::new(C::DataLoss, values).with_commands([show, format!("judge-relay data-loss acknowledge {id}")])
 }
 
+fn blocking(group: &BlockingGroup) -> Notice {
+    let destroy = format!("XGROUP DESTROY {} {}", shell::word(&group.key), shell::word(&group.name));
+    let notice = Notice::new(C::GroupFillsRedis, [Argument::Verbatim(group.label())]);
+    notice.with_commands([destroy]).about(Subject::Group(group.label()))
+}
+
 fn lagging(lag: &ConsumerLag) -> Notice {
     let name = if lag.tenant.is_empty() { lag.name.clone() } else { format!("{} ({})", lag.name, lag.tenant) };
     let problem = Notice::new(C::ConsumerLag, [Argument::Verbatim(name), Argument::seconds(lag.seconds)]);
     match &*lag.kind {
-        "group" => problem.saying(T::GroupLags).advising(T::GroupLagAdvice),
+        "group" => problem.saying(T::GroupLags).advising(T::GroupLagAdvice).about(Subject::Group(lag.name.clone())),
         "reader" => {
             let forget = shell::command_on("readers forget", &lag.name, &lag.tenant);
             problem.saying(T::ReaderLags).advising(T::ReaderLagAdvice).with_commands([forget])

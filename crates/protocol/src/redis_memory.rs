@@ -1,0 +1,143 @@
+//! Decides when Redis is short of memory, whether a consumer group is to blame, and which events were trimmed early.
+
+/// Jobs and results get a quarter of the limit, but no more than this.
+const RESERVE_MAX: u64 = 256 << 20;
+/// The reserve that is assumed for a Redis that hides its limit.
+const HIDDEN_RESERVE: u64 = 4 << 20;
+
+/// What Redis says about its memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Memory {
+    /// `maxmemory` is 0.
+    Unlimited,
+    /// Both numbers are bytes.
+    Limited { used: u64, limit: u64 },
+    /// `INFO` is forbidden or leaves out `maxmemory`, so only a rejected write shows the limit.
+    Hidden { is_full: bool },
+}
+
+impl Memory {
+    /// The limit in bytes, or 0 if it isn't known.
+    pub const fn limit(self) -> u64 {
+        match self {
+            Memory::Limited { limit, .. } => limit,
+            Memory::Unlimited | Memory::Hidden { .. } => 0,
+        }
+    }
+
+    fn reserve(self) -> u64 {
+        match self {
+            Memory::Limited { limit, .. } => RESERVE_MAX.min(limit / 4),
+            Memory::Unlimited | Memory::Hidden { .. } => HIDDEN_RESERVE,
+        }
+    }
+
+    /// Whether events have to make room for jobs and results.
+    pub fn is_short(self) -> bool {
+        match self {
+            Memory::Unlimited => false,
+            Memory::Limited { used, limit } => used > limit - self.reserve(),
+            Memory::Hidden { is_full } => is_full,
+        }
+    }
+
+    /// How many of these entries must go even if Redis takes writes sooner. That is the only way to get a reserve under
+    /// a hidden limit.
+    pub const fn entries_to_trim_min(self, entries: usize) -> usize {
+        if matches!(self, Memory::Hidden { is_full: true }) { entries / 4 } else { 0 }
+    }
+
+    /// Whether a stream of this size is a cause of the shortage. A healthy group also holds the first entry while
+    /// something else fills Redis, but its stream is then nearly empty.
+    pub fn is_filled_by(self, stream_bytes: u64) -> bool {
+        self.is_short() && stream_bytes >= self.reserve() / 4
+    }
+}
+
+/// The ID of a stream entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct EntryId {
+    /// When it was appended, in milliseconds since 1970 on Redis's clock.
+    pub ms: u64,
+    sequence: u64,
+}
+
+impl EntryId {
+    /// Reads an ID such as `1700000000000-0`.
+    pub fn parse(text: &str) -> Option<EntryId> {
+        let (ms, sequence) = text.split_once('-')?;
+        Some(EntryId { ms: ms.parse().ok()?, sequence: sequence.parse().ok()? })
+    }
+}
+
+/// How far a stream was trimmed early. Redis keeps this until the entries would have expired anyway.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Trimmed {
+    /// The newest entry that was deleted.
+    pub until: EntryId,
+    /// [`Memory::limit`] at that time.
+    limit: u64,
+}
+
+impl Trimmed {
+    /// Reads the ID and the limit, which are separated by a space.
+    pub fn parse(text: &str) -> Option<Trimmed> {
+        let (until, limit) = text.split_once(' ')?;
+        Some(Trimmed { until: EntryId::parse(until)?, limit: limit.parse().ok()? })
+    }
+
+    /// Whether an entry with this ID is missing on purpose.
+    pub fn covers(self, id: &str) -> bool {
+        EntryId::parse(id).is_some_and(|id| id <= self.until)
+    }
+
+    /// Whether the limit that caused the trimming hasn't been raised since.
+    pub fn still_applies(self, memory: Memory) -> bool {
+        memory != Memory::Unlimited && memory.limit() <= self.limit
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const fn mib(used: u64, limit: u64) -> Memory {
+        Memory::Limited { used: used << 20, limit: limit << 20 }
+    }
+
+    #[test]
+    fn memory_is_short_when_the_reserve_is_touched() {
+        for short in [
+            Memory::Limited { used: 2, limit: 1 },
+            mib(76, 100),
+            mib(101, 100),
+            mib(9_745, 10_000),
+            Memory::Hidden { is_full: true },
+        ] {
+            assert!(short.is_short(), "{short:?}");
+        }
+        for enough in [mib(75, 100), mib(9_744, 10_000), Memory::Unlimited, Memory::Hidden { is_full: false }] {
+            assert!(!enough.is_short(), "{enough:?}");
+        }
+    }
+
+    #[test]
+    fn only_a_large_stream_in_a_nearly_full_redis_is_blamed() {
+        assert!(mib(160, 160).is_filled_by(10 << 20));
+        assert!(!mib(160, 160).is_filled_by(9 << 20));
+        assert!(!mib(120, 160).is_filled_by(100 << 20));
+    }
+
+    #[test]
+    fn trimming_covers_ids_by_their_numbers_and_applies_until_the_limit_is_raised() {
+        let trimmed = Trimmed::parse("100-9 1048576").unwrap();
+        assert_eq!(
+            ["99-10", "100-9", "100-10", "1000-0", ""].map(|id| trimmed.covers(id)),
+            [true, true, false, false, false]
+        );
+        assert_eq!(
+            [mib(0, 1), mib(0, 2), Memory::Unlimited].map(|now| trimmed.still_applies(now)),
+            [true, false, false]
+        );
+    }
+}

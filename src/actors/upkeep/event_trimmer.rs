@@ -1,0 +1,96 @@
+//! EventTrimmer: deletes the oldest events early when Redis nears its memory limit, so that jobs and results have room.
+//!
+//! Boundary: none; repeating its work is harmless.
+//! Takes: the oldest entries of `events` and `own-events` that every consumer group has acknowledged.
+//! Leaves: those entries deleted, and the ID of the last one beside each stream, in one script call.
+//! If it dies here: the next pass measures the memory again.
+//! Poison: none.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::Destination;
+use judge_relay_protocol::redis_memory::Memory;
+use judge_relay_store::StoreResult;
+use judge_relay_store::recovery::{redis_history, stream_losses};
+use judge_relay_stream::EVENT_STREAMS;
+use judge_relay_supervision::Progress;
+
+use crate::actors::Engine;
+use crate::actors::periodic::{Periodic, Schedule};
+
+/// The actor's name.
+pub const NAME: &str = "EventTrimmer";
+/// The interval while Redis has a limit. The reserve has to last this long.
+const EVERY: Duration = Duration::from_secs(1);
+/// The interval while it has none.
+const EVERY_IDLE: Duration = Duration::from_secs(10);
+/// The most batches in one pass.
+const BATCHES_MAX: usize = 200;
+
+/// The actor.
+pub struct EventTrimmer(pub Arc<Engine>);
+
+impl Periodic for EventTrimmer {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(EVERY_IDLE);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        pass(&self.0).await
+    }
+}
+
+/// One pass.
+pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
+    let mut memory = engine.streams.memory().await?;
+    let mut progress = if memory == Memory::Unlimited { Progress::Idle } else { Progress::Done };
+    if memory.is_short() {
+        progress = trim(engine, &mut memory).await?;
+    }
+    let groups = engine.streams.blocking_groups(memory).await?;
+    METRICS.group_fills_redis.reset();
+    for group in groups {
+        METRICS.group_fills_redis.with_label_values(&[&group.label()]).set(1);
+    }
+    Ok(progress)
+}
+
+/// Trims until there is enough memory or nothing else may go, and keeps `memory` up to date.
+async fn trim(engine: &Engine, memory: &mut Memory) -> anyhow::Result<Progress> {
+    let newest_ms = newest_that_may_go(engine).await?;
+    let mut entries_left = memory.entries_to_trim_min(engine.streams.lengths(EVENT_STREAMS).await?.iter().sum());
+    for _ in 0..BATCHES_MAX {
+        let counts = engine.streams.trim_early(&newest_ms, *memory).await?;
+        for ((stream, _), count) in newest_ms.iter().zip(&counts) {
+            METRICS.events_trimmed_total.with_label_values(&[stream.as_str()]).inc_by(*count as u64);
+        }
+        let trimmed: usize = counts.iter().sum();
+        entries_left = entries_left.saturating_sub(trimmed);
+        *memory = engine.streams.memory().await?;
+        if trimmed == 0 || (entries_left == 0 && !memory.is_short()) {
+            return Ok(Progress::Done);
+        }
+    }
+    Ok(Progress::More)
+}
+
+/// The time of the newest entry that may go from each stream. The Reconciler doesn't resend events that are older than
+/// the last trimmed one. So after a restart or failover, recent events stay until it has found those that Redis lost.
+async fn newest_that_may_go(engine: &Engine) -> anyhow::Result<[(Destination, u64); 2]> {
+    // The time is read first, so that it also protects the entries of a master that takes over during this pass.
+    let now_ms = engine.streams.now_ms().await?;
+    let history = engine.streams.history().await?;
+    // Results need the room most while PostgreSQL is down, so its error doesn't end the pass.
+    let is_compared = is_compared(engine, history).await.unwrap_or(false);
+    let protected = if is_compared { Duration::ZERO } else { engine.config.pace.events_resend };
+    let events_ms = now_ms.saturating_sub(protected.as_millis().try_into()?);
+    Ok([(Destination::EVENTS, events_ms), (Destination::OWN_EVENTS, now_ms)])
+}
+
+/// Whether the Reconciler knows this master and has no events left to compare with its stream.
+async fn is_compared(engine: &Engine, history: Option<String>) -> StoreResult<bool> {
+    if history.is_some() && history != redis_history::current(&engine.pool).await? {
+        return Ok(false);
+    }
+    Ok(stream_losses::open(&engine.pool).await?.iter().all(|loss| loss.stream != Destination::EVENTS.as_str()))
+}
