@@ -117,6 +117,11 @@ impl Line {
         self.queues.is_empty()
     }
 
+    /// Whether rows of this user may wait, retries included.
+    pub fn has_user(&self, user: FairTag) -> bool {
+        [user, FairTag(user.0 + FairTag::BEHIND)].iter().any(|tag| self.queues.contains_key(tag))
+    }
+
     /// Whether about this many rows wait, or more.
     pub fn has_rows(&self, count: usize) -> bool {
         self.queues.values().take(count).map(|(_, queue)| queue.estimated_rows()).sum::<usize>() >= count

@@ -7,14 +7,16 @@
 //! lane's stream also bounds publishing.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use uuid::Uuid;
 
 use super::jobs::{Jobs, State};
 use super::waiting_jobs::WaitingJobs;
 use super::{Admission, Count, CountedJob, Flow, LaneBounds, Quota};
+use crate::controller::Time;
 use crate::controller::report::SystemStatus;
-use crate::fair_order::FairTag;
+use crate::fair_order::{FairTag, Line};
 
 /// Beyond the limit, one lane's waiting jobs may take the cap divided by this. Admission normally keeps them far
 /// below that, unless many users' quick jobs turn slow.
@@ -24,6 +26,8 @@ const LANE_DIVISOR: usize = 4;
 const FIRST_JOBS_FACTOR: usize = 2;
 /// This many times the limit may have left a stream since the last count.
 const UNCOUNTED_FACTOR: usize = 8;
+/// A job that was published this long before a count may still be one of the [quick starts](UserJobs::quick_starts).
+const QUICK_START_TIME: Duration = Duration::from_secs(1);
 /// The most further waiting jobs that a user can earn by quick starts. They stay in the judger if that user's jobs turn
 /// slow, so they must be a small part of the cap.
 pub(crate) const QUICK_STARTS_MAX: usize = 32;
@@ -32,7 +36,8 @@ pub(crate) const QUICK_STARTS_MAX: usize = 32;
 #[derive(Debug, Default)]
 pub struct Listing {
     pub queued: Vec<Uuid>,
-    pub blocked: Vec<Uuid>,
+    /// With their users.
+    pub blocked: BTreeMap<Uuid, FairTag>,
     /// With the delayed jobs, because neither kind may hold up its user's others.
     pub stuck: Vec<Uuid>,
     /// By lane, the users who have a running job.
@@ -40,6 +45,16 @@ pub struct Listing {
     pub(super) slots: usize,
     idle_slots: usize,
     limit: usize,
+    counted_at: Time,
+}
+
+/// How many of a lane's last published jobs a count may have missed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Uncounted {
+    pub jobs: usize,
+    /// Idle slots let up to this many more through, but no more than were published after `since`.
+    pub further_jobs: usize,
+    pub since: Time,
 }
 
 /// What has become of one user's latest turns in a lane. Stuck and delayed jobs are left out.
@@ -81,11 +96,11 @@ impl Listing {
         jobs.counted(count, state_of);
         let slots = report.capacity();
         let idle_slots = slots.saturating_sub(jobs.running());
-        let mut listing = Listing { slots, idle_slots, limit, ..Listing::default() };
+        let mut listing = Listing { slots, idle_slots, limit, counted_at: count.at, ..Listing::default() };
         for job in &count.jobs {
             match state_of(job) {
                 State::Queued => listing.queued.push(job.judge_id),
-                State::Blocked => listing.blocked.push(job.judge_id),
+                State::Blocked => drop(listing.blocked.insert(job.judge_id, job.user)),
                 State::Stuck | State::Delayed => listing.stuck.push(job.judge_id),
                 State::Running => drop(listing.active_users.entry(job.lane.clone()).or_default().insert(job.user)),
                 State::Read | State::Ended => {}
@@ -104,9 +119,19 @@ impl Listing {
         }
     }
 
-    /// How many of a lane's last published jobs the count may have missed, if its stream has `entries`.
-    pub fn uncounted(&self, entries: usize) -> usize {
-        entries + UNCOUNTED_FACTOR * self.limit + self.idle_slots
+    /// For a lane whose stream has `entries`.
+    pub fn uncounted(&self, entries: usize) -> Uncounted {
+        Uncounted {
+            jobs: entries + UNCOUNTED_FACTOR * self.limit,
+            further_jobs: self.idle_slots,
+            since: self.counted_at - QUICK_START_TIME,
+        }
+    }
+
+    /// The listed jobs on which the admission of this line depends. A blocked job holds back only its own user.
+    pub fn affecting(&self, line: &Line) -> Vec<Uuid> {
+        let blocked = self.blocked.iter().filter(|(_, user)| line.has_user(**user)).map(|(id, _)| id);
+        self.queued.iter().chain(blocked).copied().collect()
     }
 
     pub(super) fn admission(&self, users: &[UserJobs]) -> Admission {

@@ -32,7 +32,7 @@ pub use self::count::{Count, CountedJob};
 use self::in_order::InOrder;
 use self::jobs::{Jobs, State};
 use self::limit::News;
-pub use self::listing::{Listing, UserJobs};
+pub use self::listing::{Listing, Uncounted, UserJobs};
 use self::quota::LaneQuota;
 pub use self::quota::Quota;
 use crate::JudgeId;

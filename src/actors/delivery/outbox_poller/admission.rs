@@ -23,8 +23,7 @@ impl OutboxPoller {
         for (lane, entries) in waiting.into_iter().zip(lengths) {
             let mut users = Vec::new();
             if let Some((name, listing)) = lane.destination.lane().zip(self.publishing.listing()) {
-                let intents = listing.uncounted(entries);
-                users = outbox::jobs_by_user(&self.engine.pool, name, intents, listing).await?;
+                users = outbox::jobs_by_user(&self.engine.pool, name, &lane.line, entries, listing).await?;
             }
             let admission = self.publishing.admission(entries, &users);
             lanes.push(WaitingLane { destination: lane.destination.clone(), weight: lane.weight, admission });

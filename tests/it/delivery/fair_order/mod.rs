@@ -2,6 +2,7 @@
 
 mod cluster;
 mod turns;
+mod user_jobs;
 
 use std::ops::Range;
 

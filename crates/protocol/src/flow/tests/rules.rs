@@ -9,10 +9,10 @@ use super::{CONTEST, PLAIN, PRACTICE};
 use crate::JudgeId;
 use crate::controller::report::SystemStatus;
 use crate::controller::{ControllerModel, Time};
-use crate::fair_order::FairTag;
+use crate::fair_order::{FairTag, Line, Rank, WaitingRow};
 use crate::flow::deferral::Missing;
 use crate::flow::limit::{News, Start};
-use crate::flow::{Bounds, Count, CountedJob, Flow, LaneBounds, Shared};
+use crate::flow::{Bounds, Count, CountedJob, Flow, LaneBounds, Shared, Uncounted};
 
 fn at(second: f64) -> Time {
     Time::default() + Duration::from_secs_f64(1e9 + second)
@@ -223,6 +223,24 @@ fn blocked_jobs_leave_idle_slots_to_others() {
     let blocked = judger(&queued, 1, &["blocked", "blocked"]);
     assert_eq!(load(&blocked), (0, 2));
     assert_eq!(load(&judger(&blocked, 1, &["queued", "running"])), (0, 1));
+}
+
+#[test]
+fn a_blocked_job_affects_only_a_line_with_its_user() {
+    let report = Some(judger(&SystemStatus::default(), 1, &["queued", "blocked"]));
+    let publishing = Situation { unstarted: &[0.0, 0.1], report, ..EMPTY }.flow().to_publish();
+    for (tag, expected) in [(2, &[id(0).0][..]), (1, &[id(0).0, id(1).0]), (FairTag::BEHIND + 1, &[id(0).0, id(1).0])] {
+        let mut line = Line::default();
+        line.add(WaitingRow { tag: FairTag(tag), id: Uuid::nil(), rank: Rank::Ordinary });
+        assert_eq!(publishing.listing().unwrap().affecting(&line), expected, "{tag}");
+    }
+}
+
+#[test]
+fn idle_slots_widen_what_a_count_may_miss() {
+    let report = Some(judger(&SystemStatus::default(), 100, &[]));
+    let publishing = Situation { running: 30, report, ..EMPTY }.with_limit(2).flow().to_publish();
+    assert_eq!(publishing.listing().unwrap().uncounted(3), Uncounted { jobs: 19, further_jobs: 70, since: at(8.0) });
 }
 
 #[test]

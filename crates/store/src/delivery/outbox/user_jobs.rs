@@ -1,7 +1,7 @@
 //! What has become of the intents that left a lane last.
 
 use diesel_async::RunQueryDsl;
-use judge_relay_protocol::fair_order::FairTag;
+use judge_relay_protocol::fair_order::{FairTag, Line};
 use judge_relay_protocol::flow::{Listing, UserJobs};
 
 use super::bigint;
@@ -18,14 +18,24 @@ row! {
     }
 }
 
-/// Sums up, by user, the lane's last `intents` published intents and its jobs that are queued in the judger.
-pub async fn jobs_by_user(pool: &Pool, lane: &str, intents: usize, listing: &Listing) -> StoreResult<Vec<UserJobs>> {
+/// Sums up, by user, the jobs that wait in the judger and those that the listing may have missed. The lane's stream has
+/// `entries`. Only the users in `line` get a complete number of blocked jobs.
+pub async fn jobs_by_user(
+    pool: &Pool,
+    lane: &str,
+    line: &Line,
+    entries: usize,
+    listing: &Listing,
+) -> StoreResult<Vec<UserJobs>> {
+    let uncounted = listing.uncounted(entries);
     let statement = sql_file!(
         "user_jobs.sql",
         lane,
-        intents = bigint(intents),
-        queued = &listing.queued,
-        blocked = &listing.blocked,
+        intents = bigint(uncounted.jobs),
+        further_intents = bigint(uncounted.further_jobs),
+        since = uncounted.since,
+        older = listing.affecting(line),
+        blocked = Vec::from_iter(listing.blocked.keys().copied()),
         stuck = &listing.stuck
     );
     let rows: Vec<UserJobsRow> = statement.load(&mut pool.get().await?).await?;

@@ -1,10 +1,11 @@
--- For each user with a recent turn in a lane: the counts of `UserJobs`.
+-- For each user with a recent turn in a lane: the counts of `UserJobs`, unless they are all zero.
 --
 -- It looks up single rows. The index of live attempts would be shorter to write, but beside an open `pg_dump` it keeps
 -- an entry for every attempt that has ended since.
 --
--- `intents`: how many of its last published intents to read
--- `queued`: attempts that were queued in the judger; their intents may be older
+-- `intents`: how many of its last published intents to read at least
+-- `further_intents`: the most to read beyond these, one for each that was published after `since`
+-- `older`: attempts to read even if their intent is older
 -- `blocked`: attempts that wait for a busy sandbox with their language
 -- `stuck`: attempts that are left out
 
@@ -15,10 +16,19 @@ with turn as (
         -- After the clock was set back, old rows lie in the future. The subquery lets the index use the time.
         where destination = 'judge:' || {lane} and published_at <= (select clock_timestamp())
         order by published_at desc
-        limit {intents}
+        limit {intents} + (
+            select count(*)
+            from (
+                select
+                from outbox_events
+                where destination = 'judge:' || {lane} and published_at > {since}
+                order by published_at desc
+                limit {further_intents}
+            ) published
+        )
     )
     union all
-    select submission_id, null, null from judge_attempts where judge_id = any({queued}::uuid[] || {blocked}::uuid[])
+    select submission_id, null, null from judge_attempts where judge_id = any({older})
 ),
 
 job as (
@@ -36,8 +46,9 @@ job as (
     left join lateral (
         select
             progress_at is not null as has_started,
-            judge_id = any({blocked}) as is_blocked,
-            judge_id = any({stuck}::uuid[]) as is_stuck
+            -- A subquery is hashed once, but `any` would scan its array for each job.
+            judge_id in (select unnest({blocked}::uuid[])) as is_blocked,
+            judge_id in (select unnest({stuck}::uuid[])) as is_stuck
         from judge_attempts
         where s.state = 'judging' and submission_id = t.submission_id and finished_at is null
         offset 0
@@ -53,3 +64,4 @@ select
     bool_or(has_started) as has_running_job
 from job
 group by tenant, user_id
+having bool_or(is_waiting or is_recent or is_blocked)
