@@ -12,6 +12,8 @@ use sha2::{Digest, Sha256};
 use tempfile::{NamedTempFile, TempPath};
 
 const CHUNK_BYTES: usize = 512 << 10;
+/// Hashing this much takes less time than handing a read to another thread.
+const QUICK_HASH_BYTES: u64 = 4 << 10;
 
 /// Cheap to clone. A file on disk is deleted with the last clone.
 #[derive(Clone)]
@@ -30,7 +32,7 @@ enum Backing {
 
 impl From<Bytes> for Content {
     fn from(bytes: Bytes) -> Content {
-        Content { hash: hex::encode(Sha256::digest(&bytes)), size: bytes.len() as u64, backing: Backing::Memory(bytes) }
+        Content { hash: hash_of(&bytes), size: bytes.len() as u64, backing: Backing::Memory(bytes) }
     }
 }
 
@@ -66,7 +68,12 @@ impl Content {
         Ok(ranges.then(move |range| read_chunk(Arc::clone(&file), range.len())).boxed())
     }
 
-    /// Blocks, so it is meant for a few bytes.
+    /// Whether the content is tiny and equals these bytes. It reads nothing from the disk.
+    pub fn is_tiny_copy_of(&self, bytes: &[u8]) -> bool {
+        self.size <= QUICK_HASH_BYTES && self.size == bytes.len() as u64 && self.hash == hash_of(bytes)
+    }
+
+    /// Blocks, so an actor's thread should ask for only a few bytes.
     pub fn beginning(&self, bytes_max: usize) -> io::Result<Bytes> {
         match &self.backing {
             Backing::Memory(bytes) => Ok(bytes.slice(..bytes_max.min(bytes.len()))),
@@ -81,6 +88,10 @@ impl Content {
             Backing::Disk(path) => fs::hard_link(&**path, to),
         }
     }
+}
+
+fn hash_of(bytes: &[u8]) -> String {
+    hex::encode(Sha256::digest(bytes))
 }
 
 async fn read_chunk(file: Arc<fs::File>, size: usize) -> io::Result<Bytes> {
@@ -131,5 +142,26 @@ impl ContentWriter {
     pub fn finish(self) -> Content {
         let backing = Backing::Disk(Arc::new(self.file.into_temp_path()));
         Content { hash: hex::encode(self.hasher.finalize()), size: self.size, backing }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_tiny_equal_bytes_are_a_copy() {
+        let longest = "a".repeat(QUICK_HASH_BYTES as usize);
+        let too_long = format!("{longest}a");
+        for (content, bytes, expected) in [
+            ("", "", true),
+            ("12\n", "12\n", true),
+            ("12\n", "13\n", false),
+            ("12\n", "12", false),
+            (&longest, &longest, true),
+            (&too_long, &too_long, false),
+        ] {
+            assert_eq!(Content::from(content.to_owned()).is_tiny_copy_of(bytes.as_bytes()), expected, "{bytes:?}");
+        }
     }
 }

@@ -1,5 +1,7 @@
 //! Has the output of a case compared or checked.
 
+use std::io;
+
 use judge_relay_judging::job::result::Kind;
 use judge_relay_judging::problem::Convention;
 
@@ -53,25 +55,29 @@ impl CaseRun<'_> {
         }
         let received = self.runner.fetch(output, answer.size).await?;
         let size = received.bytes.len() as u64;
-        let expected = answer.read().await?;
-        let is_decided = match self.job.mode {
+        let is_dialogue = match self.job.mode {
             CaseMode::Alone | CaseMode::Managed { .. } | CaseMode::Passes { .. } => false,
-            // Many interactors judge by themselves, and then write nothing or have no answer.
-            CaseMode::Dialogue(_) => received.bytes.trim_ascii().is_empty() || expected.trim_ascii().is_empty(),
+            CaseMode::Dialogue(_) => true,
         };
-        if is_decided {
-            return Ok((Ruling::new(Kind::Accepted, ""), None));
+        if !is_dialogue && answer.is_tiny_copy_of(&received.bytes) {
+            return Ok((Ruling::new(Kind::Accepted, "AC"), None));
         }
-        let compare = move || {
+        let answer = answer.clone();
+        let compare = move || -> io::Result<_> {
             let _reservation = received.reservation;
+            let expected = answer.beginning(answer.size as usize)?;
+            // Many interactors judge by themselves, and then write nothing or have no answer.
+            if is_dialogue && (received.bytes.trim_ascii().is_empty() || expected.trim_ascii().is_empty()) {
+                return Ok((Kind::Accepted, String::new(), None));
+            }
             // A whole ruling may hold a file of the sandbox, which must stay on its thread.
             let Ruling { kind, message, difference, .. } = comparison::compare(rules, &received.bytes, &expected);
             if kind == Kind::Accepted {
                 recognition.remember(&received.bytes);
             }
-            (kind, message, difference)
+            Ok((kind, message, difference))
         };
-        let (kind, message, difference) = tokio::task::spawn_blocking(compare).await.map_err(std::io::Error::from)?;
+        let (kind, message, difference) = tokio::task::spawn_blocking(compare).await.map_err(io::Error::from)??;
         let ruling = Ruling { difference, ..Ruling::new(kind, message) };
         let symptom = Symptom::of_size(size).filter(|_| ruling.kind != Kind::Accepted);
         Ok((ruling, symptom))
