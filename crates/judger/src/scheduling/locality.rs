@@ -25,10 +25,9 @@ pub trait Caches {
     fn bytes(&self, sandbox: &str) -> u64;
 }
 
-/// The best comes first.
+/// What a sandbox lacks of the test data. The best comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Locality {
-    Complete,
+pub(super) enum Gap {
     /// Another job there needs the same data.
     Arriving {
         missing_files: usize,
@@ -59,11 +58,8 @@ impl DataSample {
         self.hashes.iter().all(|hash| caches.has(sandbox, hash))
     }
 
-    pub(super) fn locality(&self, sandbox: &str, caches: &dyn Caches, is_arriving: bool) -> Locality {
-        match self.hashes.iter().filter(|hash| !caches.has(sandbox, hash)).count() {
-            0 => Locality::Complete,
-            missing_files if is_arriving => Locality::Arriving { missing_files },
-            missing_files => Locality::Lacking { missing_files },
-        }
+    pub(super) fn gap(&self, sandbox: &str, caches: &dyn Caches, is_arriving: bool) -> Gap {
+        let missing_files = self.hashes.iter().filter(|hash| !caches.has(sandbox, hash)).count();
+        if is_arriving { Gap::Arriving { missing_files } } else { Gap::Lacking { missing_files } }
     }
 }

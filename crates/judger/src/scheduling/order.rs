@@ -68,6 +68,7 @@ struct Lane {
 /// The free slots of one plan, and the waiting jobs that can use one of them.
 pub(super) struct Contest<'a> {
     pub free: Capacity<'a>,
+    /// In each lane, the jobs that have begun come last.
     by_lane: BTreeMap<Rc<str>, Vec<Candidate<'a>>>,
 }
 
@@ -84,6 +85,13 @@ struct Candidate<'a> {
     /// The best that the job can get, at least as long as `sandbox` has a free slot.
     preference: Preference,
     sandbox: &'a str,
+}
+
+impl Candidate<'_> {
+    /// Such a job goes before all others of its lane.
+    fn continues_only_job(&self) -> bool {
+        self.has_begun && self.user.class.get() == Class::Ordinary && self.user.slots.get() == 0
+    }
 }
 
 impl<'a> Contest<'a> {
@@ -211,6 +219,7 @@ impl Order {
                 sandbox,
             });
         }
+        by_lane.values_mut().for_each(|candidates| candidates.sort_by_key(|one| one.has_begun));
         Contest { free, by_lane }
     }
 
@@ -219,32 +228,35 @@ impl Order {
         let waiting_lanes = contest.by_lane.iter_mut().filter(|(_, candidates)| !candidates.is_empty());
         let (name, candidates) = waiting_lanes.min_by_key(|(name, candidates)| {
             let lane = &self.lanes[*name];
-            let can_continue = candidates.iter().any(|one| one.preference == Preference::HasProgram);
+            let can_continue = candidates.iter().rev().any(|one| one.preference == Preference::HasProgram);
             let intent = if can_continue { Intent::Continue } else { Intent::Compile };
             // Among equal ranks, the one that would grow least.
             (self.rank(name, intent), Duration::from_secs(1 + lane.slots as u64) / lane.weight)
         })?;
         let index = self.lanes[name].next(candidates, BEGUN_PER_SLOT * self.slots)?;
-        Some(candidates.swap_remove(index).number)
+        Some(candidates.remove(index).number)
     }
 }
 
 impl Lane {
     /// Returns the index of a candidate.
     fn next(&self, candidates: &[Candidate<'_>], begun_max: usize) -> Option<usize> {
-        let begun = self.slots + candidates.iter().filter(|one| one.has_begun).count();
+        let first_begun = candidates.partition_point(|one| !one.has_begun);
+        let begun = self.slots + candidates.len() - first_begun;
         let is_full = begun >= begun_max + BEGUN_RESERVE;
         let may_run =
             |one: &Candidate<'_>| one.has_begun || begun < begun_max || (!is_full && one.user.slots.get() == 0);
 
-        let (index, _) = candidates.iter().enumerate().filter(|(_, one)| may_run(one)).min_by_key(|(_, one)| {
+        // Most slots go back to a job that has just released one. Thousands of new jobs then need no ranking.
+        let can_continue = candidates[first_begun..].iter().any(Candidate::continues_only_job);
+        let ranked = candidates.iter().enumerate().skip(if can_continue { first_begun } else { 0 });
+        let (index, _) = ranked.filter(|(_, one)| may_run(one)).min_by_key(|(_, one)| {
             let class = one.user.class.get();
             let slots = one.user.slots.get();
-            let continues_only_job = class == Class::Ordinary && one.has_begun && slots == 0;
             // In a full lane the slow users take no turns, so that one of their jobs ends soon.
             let user_rank = (one.user_lead.filter(|_| !is_full), slots);
             let job_rank = (!one.has_begun, one.preference == Preference::Neutral, one.turn);
-            (!continues_only_job, (one.class_lead, class), user_rank, job_rank)
+            (!one.continues_only_job(), (one.class_lead, class), user_rank, job_rank)
         })?;
         Some(index)
     }

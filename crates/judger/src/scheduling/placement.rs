@@ -77,13 +77,17 @@ impl<'a> Placement<'a> {
         let may_return = self.any_of_the_best(free)?.1 == Preference::Avoided;
         let preferences = [Preference::HasProgram, Preference::Neutral].into_iter();
         preferences.chain(may_return.then_some(Preference::Avoided)).find_map(|preference| {
-            let is_candidate = |name: &str| self.allows_as(name, preference) && is_admitted(name);
             let Some(data) = self.data.as_ref().filter(|data| data.is_large) else {
-                return emptiest(free, is_candidate);
+                return emptiest(free, |name| self.allows_as(name, preference) && is_admitted(name));
             };
-            let (best, _) = free.iter().filter(|(name, _)| is_candidate(name)).min_by_key(|(name, slots)| {
-                // A sandbox with little other test data is one that few other jobs need.
-                (data.locality(name, caches, link.is_arriving(data, name)), Reverse(**slots), caches.bytes(name))
+            // A sandbox with little other test data is one that few other jobs need.
+            let room = |name: &str, slots: usize| (Reverse(slots), caches.bytes(name));
+            let candidates = free.iter().filter(|(name, _)| self.allows_as(name, preference));
+            let complete = candidates.clone().filter(|(name, _)| data.is_in(name, caches) && is_admitted(name));
+            let (best, _) = complete.min_by_key(|(name, slots)| room(name, **slots)).or_else(|| {
+                candidates.filter(|(name, _)| is_admitted(name)).min_by_key(|(name, slots)| {
+                    (data.gap(name, caches, link.is_arriving(data, name)), room(name, **slots))
+                })
             })?;
             Some(*best)
         })
