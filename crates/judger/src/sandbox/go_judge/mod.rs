@@ -5,6 +5,7 @@ mod gates;
 mod http;
 mod long_errors;
 mod placement;
+mod request;
 mod signals;
 mod wire;
 
@@ -163,7 +164,7 @@ impl GoJudge {
         let kept_files = commands.iter().filter_map(|command| command.kept_file);
         locked(&self.files).output_names.extend(kept_files.map(str::to_owned));
         let (with_gates, connections) = gates::add_to(commands);
-        let body = wire::request(&with_gates, &connections, core).to_string();
+        let body = request::body(&with_gates, &connections, core).map_err(std::io::Error::from)?;
         let limit = commands.iter().map(|command| command.limits.wall).max().unwrap_or_default() + SLOW;
         let (answer, ()) = tokio::join!(self.call(Method::POST, "/run", Some(body), limit), self.delete_released());
         let results: Vec<wire::RunResult> = parsed(&answer?)?;

@@ -1,18 +1,14 @@
-//! go-judge's JSON for a command and for its result.
+//! go-judge's JSON for the result of a command.
 
 use std::collections::HashMap;
 use std::time::Duration;
 
 use serde::Deserialize;
-use serde_json::{Value, json};
 
-use crate::sandbox::connections::{Connection, Endpoint};
-use crate::sandbox::{
-    Command, Descriptor, End, ErrorOutput, File, LOG_PART_BYTES, Outcome, PATH, Pipes, SIGXFSZ, SandboxError,
-};
+use crate::sandbox::{Command, Descriptor, End, ErrorOutput, File, Outcome, SIGXFSZ, SandboxError};
 
 /// The name of the collector of [`Descriptor::Output`].
-const OUTPUT: &str = "judge-relay-output";
+pub const OUTPUT: &str = "judge-relay-output";
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -114,65 +110,6 @@ pub fn full_store() -> SandboxError {
     SandboxError::NoRoom(why.to_owned())
 }
 
-fn collector(descriptor: usize) -> String {
+pub fn collector(descriptor: usize) -> String {
     format!("descriptor-{descriptor}")
-}
-
-/// The body of `POST /run`.
-pub fn request(commands: &[Command<'_>], connections: &[Connection], core: Option<usize>) -> Value {
-    // Only the proxy can drain a pipe. A wrapper that read on would keep the other side from getting the end of its
-    // input, because go-judge holds a command's output open until the command ends.
-    let pipe = |Connection { writer, reader, kind }: &Connection| {
-        let end = |end: &Endpoint| json!({"index": end.command, "fd": end.descriptor});
-        json!({"in": end(writer), "out": end(reader), "proxy": *kind == Pipes::Drained})
-    };
-    let pipes: Vec<Value> = connections.iter().map(pipe).collect();
-    let encoded: Vec<Value> = commands.iter().map(|command| encoded(command, core)).collect();
-    json!({"cmd": encoded, "pipeMapping": pipes})
-}
-
-fn encoded(command: &Command<'_>, core: Option<usize>) -> Value {
-    let Command { arguments, environment, files, large_file, descriptors, limits, kept_file, .. } = command;
-    // The question mark makes a file optional.
-    let mut cached: Vec<String> = kept_file.iter().map(|name| format!("{name}?")).collect();
-    // Without `pipe`, what is collected would count as the program's memory.
-    let encoded = descriptors.iter().enumerate().map(|(number, descriptor)| match descriptor {
-        Descriptor::Empty => json!({"content": ""}),
-        Descriptor::Read(file) => json!({"fileId": file.id}),
-        Descriptor::Output => {
-            cached.push(OUTPUT.to_owned());
-            json!({"name": OUTPUT, "max": limits.output, "pipe": true})
-        }
-        Descriptor::Message(bytes) | Descriptor::ErrorOutput(bytes) => {
-            json!({"name": collector(number), "max": bytes, "pipe": true})
-        }
-        Descriptor::Log => json!({"name": collector(number), "max": 2 * LOG_PART_BYTES, "pipe": true}),
-        Descriptor::Discard => json!({"name": collector(number), "max": 0, "pipe": true}),
-        Descriptor::Peer | Descriptor::EndSignal => Value::Null,
-    });
-    let mut descriptors: Vec<Value> = encoded.collect();
-    let mut copies: HashMap<String, Value> =
-        files.iter().map(|(name, file)| ((*name).to_owned(), json!({"fileId": file.id}))).collect();
-    if let Some((name, file)) = large_file {
-        copies.insert((*name).to_owned(), json!({"symlink": format!("/proc/self/fd/{}", descriptors.len())}));
-        // go-judge makes the folders of a file, but not those of a link.
-        copies.insert(format!("{name}.empty"), json!({"content": ""}));
-        descriptors.push(json!({"fileId": file.id}));
-    }
-    let has_path = environment.iter().any(|pair| pair.starts_with("PATH="));
-    let path = (!has_path).then(|| format!("PATH={PATH}"));
-    json!({
-        "args": arguments,
-        "env": path.iter().chain(*environment).collect::<Vec<_>>(),
-        "files": descriptors,
-        "cpuLimit": limits.cpu.as_nanos() as u64,
-        "clockLimit": limits.wall.as_nanos() as u64,
-        "memoryLimit": limits.memory,
-        "stackLimit": limits.stack.min(limits.memory),
-        "procLimit": command.tasks_max(),
-        "cpuSetLimit": core.map(|number| number.to_string()).unwrap_or_default(),
-        "copyIn": copies,
-        "copyOutCached": cached,
-        "copyOutMax": limits.output,
-    })
 }
