@@ -13,6 +13,9 @@ pub struct Placeholders<'a> {
 impl Placeholders<'_> {
     /// Fills all but [`SOURCE`].
     pub fn fill(&self, template: &str) -> String {
+        if !template.contains('{') {
+            return template.to_owned();
+        }
         self.values.iter().fold(template.to_owned(), |text, (name, value)| text.replace(&format!("{{{name}}}"), value))
     }
 
