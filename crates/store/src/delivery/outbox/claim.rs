@@ -1,5 +1,6 @@
 //! The claim: it reads the first rows of the queues whose turn it is, and leases the rows that their lines choose.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use diesel_async::RunQueryDsl;
@@ -64,11 +65,13 @@ impl Claim {
         }
     }
 
-    /// Leaves out the rows that another replica has taken or locked.
+    /// Keeps the order of the ids, and leaves out the rows that another replica has taken or locked.
     async fn lease(&self, pool: &Pool, ids: Vec<Uuid>) -> StoreResult<Vec<Leased>> {
+        let places: HashMap<Uuid, usize> = ids.iter().copied().zip(0..).collect();
         let statement =
             sql_file!("claim.sql", owner = self.owner, lease_ms = milliseconds(self.lease), ids, is_due = is_due());
-        let rows: Vec<LeasedRow> = statement.load(&mut pool.get().await?).await?;
+        let mut rows: Vec<LeasedRow> = statement.load(&mut pool.get().await?).await?;
+        rows.sort_by_cached_key(|row| places.get(&row.event_id));
         let expired = rows.iter().filter(|row| row.had_expired).count();
         METRICS.outbox_lease_expired_total.inc_by(expired as u64);
         Ok(rows.into_iter().map(Leased::from).collect())
