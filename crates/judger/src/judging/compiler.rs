@@ -12,12 +12,12 @@ use judge_relay_judging::problem::further_files::is_compiled;
 
 use super::compile_time::CompileTime;
 use super::confirmation::{ExtraTime, Symptom};
-use super::headers::Purpose;
+use super::precompiled_files::Purpose;
 use super::recent_programs::{Key, RecentProgram};
 use super::{Runner, compiler_message, killed_pass, script_encoding};
 use crate::content::Content;
 use crate::job::{AdmittedProgram, Role};
-use crate::languages::{GETS_PATH, Hint, Language, Recipe, header};
+use crate::languages::{GETS_PATH, Hint, Language, Precompiled, Recipe};
 use crate::sandbox::{Command, Descriptor, End, File, Limits, Outcome, PROGRAM, SandboxError};
 
 pub const READ_SOURCE_BYTES_MAX: u64 = 1 << 20;
@@ -73,10 +73,12 @@ impl Compilation {
         matches!(self.result, Ok(_) | Err(End::CpuLimit)) || self.symptom.is_some_and(Symptom::is_transient)
     }
 
-    fn may_be_headers_fault(&self) -> bool {
+    fn may_be_precompiled_files_fault(&self) -> bool {
         match self.result {
             Ok(_) | Err(End::CpuLimit | End::WallLimit) => false,
-            Err(End::Exited(_)) => self.report.as_ref().is_none_or(|report| header::may_have_caused(&report.message)),
+            Err(End::Exited(_)) => {
+                self.report.as_ref().is_none_or(|report| Precompiled::may_have_caused(&report.message))
+            }
             Err(End::Signalled(_) | End::MemoryLimit | End::OutputLimit) => true,
         }
     }
@@ -232,7 +234,7 @@ impl Runner {
             }
             let is_adapted = retry.text.is_some() || !retry.files.is_empty();
             let mut recipe = recipe.clone();
-            recipe.can_use_header &= retry.files.is_empty();
+            recipe.precompiled = recipe.precompiled.filter(|_| retry.files.is_empty());
             recipe.compile = retry.compile;
             recipe.text = retry.text.or(recipe.text);
             recipe.further_files.extend(retry.files);
@@ -271,17 +273,17 @@ impl Runner {
         purpose: Purpose,
         time: &CompileTime,
     ) -> Result<Compilation, SandboxError> {
-        let compilation = self.try_with_header(program, recipe, sources, purpose, time).await?;
+        let compilation = self.try_with_precompiled_file(program, recipe, sources, purpose, time).await?;
         if recipe.warnings.is_empty() || !compilation.has_failed_with_warnings() {
             return Ok(compilation);
         }
         let mut without_warnings = recipe.clone();
         without_warnings.warnings.clear();
-        self.try_with_header(program, &without_warnings, sources, purpose, time).await
+        self.try_with_precompiled_file(program, &without_warnings, sources, purpose, time).await
     }
 
-    /// Uses the precompiled header if that is ready.
-    async fn try_with_header(
+    /// Uses the precompiled file if it's ready.
+    async fn try_with_precompiled_file(
         &self,
         program: &AdmittedProgram,
         recipe: &Recipe,
@@ -290,11 +292,11 @@ impl Runner {
         time: &CompileTime,
     ) -> Result<Compilation, SandboxError> {
         if program.role == Role::User
-            && recipe.can_use_header
-            && let Some(header) = self.header_for(recipe, purpose)
+            && let Some(kind) = recipe.precompiled
+            && let Some(file) = self.precompiled_file(kind.plan(recipe), purpose)
         {
-            match self.compile_once(program, recipe, sources, Some(&header), time).await {
-                Ok(compilation) if compilation.may_be_headers_fault() => {}
+            match self.compile_once(program, recipe, sources, Some((kind, &file)), time).await {
+                Ok(compilation) if compilation.may_be_precompiled_files_fault() => {}
                 other => return other,
             }
         }
@@ -306,7 +308,7 @@ impl Runner {
         program: &AdmittedProgram,
         recipe: &Recipe,
         sources: &Sources,
-        precompiled: Option<&File>,
+        precompiled: Option<(Precompiled, &File)>,
         time: &CompileTime,
     ) -> Result<Compilation, SandboxError> {
         let mut included = Vec::new();
@@ -385,7 +387,7 @@ impl Runner {
         recipe: &Recipe,
         source: &Content,
         included: &[(String, Rc<File>)],
-        precompiled: Option<&File>,
+        precompiled: Option<(Precompiled, &File)>,
         limits: Limits,
     ) -> Result<Outcome, SandboxError> {
         let source = self.sandbox.put(source).await?;
@@ -397,19 +399,19 @@ impl Runner {
         files.extend(testlib.as_deref().map(|file| (Recipe::TESTLIB, file)));
         files.extend(included.iter().map(|(path, file)| (path.as_str(), &**file)));
         let message = Descriptor::Message(compiler_message::BYTES_MAX);
-        let environment = recipe.compiler_environment();
-        let mut command = Command {
+        let mut arguments = [&recipe.compile[..], &recipe.warnings].concat();
+        let mut environment = recipe.compiler_environment();
+        if let Some((kind, _)) = precompiled {
+            kind.add_to(&mut arguments, &mut environment);
+        }
+        let command = Command {
             environment: &environment,
             files,
+            large_file: precompiled.map(|(kind, file)| (kind.path(), file)),
             may_change_files: true,
             kept_file: Some(PROGRAM),
-            ..Command::new(recipe.compile.clone(), vec![Descriptor::Empty, message, Descriptor::Log], limits)
+            ..Command::new(arguments, vec![Descriptor::Empty, message, Descriptor::Log], limits)
         };
-        command.arguments.extend_from_slice(&recipe.warnings);
-        if let Some(precompiled) = precompiled {
-            command.large_file = Some((header::PATH, precompiled));
-            command.arguments.extend(header::ARGUMENTS.map(str::to_owned));
-        }
         let [outcome] = self.run([command]).await?;
         Ok(outcome)
     }

@@ -16,7 +16,7 @@ use crate::sandbox::{File, SandboxError};
 /// From the compilation on. It is short, because the judger does not notice an upgrade of the compiler.
 const LIFETIME: Duration = Duration::from_secs(5 * 60);
 
-/// All that the compiler is given, and the tenant. The precompiled header changes no program.
+/// All that the compiler is given, and the tenant. A precompiled file changes no program.
 #[derive(PartialEq)]
 pub struct Key {
     /// By name, the hash of each file.

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use tokio::sync::SemaphorePermit;
 
 use super::compiler::Compilation;
-use super::headers::Headers;
+use super::precompiled_files::PrecompiledFiles;
 use super::recent_programs::RecentPrograms;
 use crate::cache::{Cache, ENTRY_BYTES_MIN};
 use crate::content::Content;
@@ -43,7 +43,7 @@ pub struct Runner {
     uploads: Cache<Rc<File>>,
     pub(super) programs: Cache<Compilation>,
     pub(super) recent_programs: RefCell<RecentPrograms>,
-    pub(super) headers: RefCell<Headers>,
+    pub(super) precompiled_files: RefCell<PrecompiledFiles>,
     /// The languages whose preferred toolchain has worked here.
     preferring: RefCell<BTreeSet<String>>,
     /// How long the last passed self-test of each language has taken.
@@ -71,7 +71,7 @@ impl Runner {
             uploads: Cache::new(cache_bytes),
             programs: Cache::new(PROGRAMS_MAX * ENTRY_BYTES_MIN),
             recent_programs: RefCell::new(RecentPrograms::new(cache_bytes / RECENT_PROGRAMS_DIVISOR)),
-            headers: RefCell::default(),
+            precompiled_files: RefCell::default(),
             preferring: RefCell::default(),
             test_durations: RefCell::default(),
             ran_at: Cell::default(),
@@ -101,7 +101,7 @@ impl Runner {
     pub fn forget_programs(&self) {
         self.programs.clear();
         self.recent_programs.borrow_mut().clear();
-        self.headers.borrow_mut().clear();
+        self.precompiled_files.borrow_mut().clear();
     }
 
     pub fn forget_expired_programs(&self) {
@@ -111,7 +111,7 @@ impl Runner {
     /// Deletes all cached files, and fails if the store is still full. Nothing else may run in the sandbox.
     pub(super) async fn make_room(&self) -> Result<(), SandboxError> {
         self.forget_files();
-        self.headers.borrow_mut().pause();
+        self.precompiled_files.borrow_mut().pause_all();
         self.sandbox.check().await?;
         self.check_room(ROOM_MIN).await
     }

@@ -17,7 +17,7 @@ use super::placeholders::{Placeholders, SOURCE, with_sources};
 use super::retry::Retry;
 use super::specifics::{self, Specifics};
 use super::table::Table;
-use super::{Hint, Language, hints};
+use super::{Hint, Language, Precompiled, hints};
 use crate::content::Content;
 use crate::sandbox::PROGRAM;
 
@@ -53,8 +53,8 @@ pub struct Recipe {
     pub compile: Vec<String>,
     /// Further arguments of `compile`, which warn a submitter of likely mistakes.
     pub warnings: Vec<String>,
-    /// Whether `compile` may be given the precompiled [header](super::header).
-    pub can_use_header: bool,
+    /// The kind of precompiled file that `compile` can use.
+    pub precompiled: Option<Precompiled>,
     /// Whether each compilation of the source itself may give another program.
     pub may_use_compile_time: bool,
     pub run: Vec<String>,
@@ -216,7 +216,7 @@ impl<'a> Request<'a> {
             retries: self.retries()?,
             compile,
             warnings: table.warnings.clone(),
-            can_use_header: false,
+            precompiled: None,
             may_use_compile_time: self.text.is_empty()
                 || names_compile_time(self.text)
                 || self.further_files().any(|(_, text)| names_compile_time(text)),

@@ -3,6 +3,7 @@
 
 mod cases;
 mod checker_failures;
+mod class_archive;
 mod compilers;
 mod confirmation;
 mod contract;

@@ -42,7 +42,7 @@ impl JobScheduler {
             if let Some(route) = &state.runner.route {
                 route.busy_since.set(now);
             }
-            state.runner.forbid_header_builds(kept_clear.contains(name));
+            state.runner.forbid_precompiling(kept_clear.contains(name));
             state.lending.forget_borrowers();
         }
         for (number, steps) in starting {
@@ -107,6 +107,6 @@ impl JobScheduler {
             });
             open.running.insert(step, RunningStep { future, start: state.lending.mark(), began_at: Instant::now() });
         }
-        state.lending.note(number, open.running.len(), state.runner.is_building_header());
+        state.lending.note(number, open.running.len(), state.runner.is_precompiling());
     }
 }

@@ -25,15 +25,15 @@ impl Lending {
         self.sightings > mark.0
     }
 
-    /// To be called whenever a job has started or ended steps. The build of a header slows its neighbours as a
+    /// To be called whenever a job has started or ended steps. Precompiling a file slows its neighbours as a
     /// borrower does, so it counts as one.
-    pub fn note(&mut self, job: JobNumber, running_steps: usize, is_building_header: bool) {
+    pub fn note(&mut self, job: JobNumber, running_steps: usize, is_precompiling: bool) {
         if running_steps > 1 {
             self.borrowers.insert(job);
         } else {
             self.borrowers.remove(&job);
         }
-        if is_building_header || !self.borrowers.is_empty() {
+        if is_precompiling || !self.borrowers.is_empty() {
             self.sightings += 1;
         }
     }

@@ -76,7 +76,7 @@ pub struct Evidence {
     pub check: Option<PassedCheck>,
     /// Whether it has lately lacked room or memory, for any job.
     pub is_impaired: bool,
-    /// Whether a case of any job ran in a borrowed slot, or a header was built beside the slots.
+    /// Whether a case of any job ran in a borrowed slot, or a file was precompiled beside the slots.
     pub had_borrower: bool,
 }
 

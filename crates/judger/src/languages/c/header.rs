@@ -10,8 +10,6 @@ pub const SOURCE: &str = "#include <bits/stdc++.h>\n";
 pub const PATH: &str = "precompiled/bits/stdc++.h.gch";
 /// g++ looks there only when it meets the `#include`, and ignores a header that does not suit its version or flags.
 pub const ARGUMENTS: [&str; 2] = ["-isystem", "precompiled"];
-/// Words of the errors that a damaged header can cause, or one that a later `#pragma GCC` does not suit.
-const SIGNS_OF_FAULT: [&str; 5] = ["PCH", "precompiled", "internal compiler error", "inlining failed", "No space left"];
 
 /// Only comments may come before the `#include`. A macro or a pragma there would change what the header means.
 static BEGINS_WITH_INCLUDE: LazyLock<Option<Regex>> = LazyLock::new(|| {
@@ -25,11 +23,6 @@ pub fn suits(compile: &[String], text: &str) -> bool {
     compiler.starts_with("g++")
         && text.matches("bits/stdc++.h").count() == 1
         && BEGINS_WITH_INCLUDE.as_ref().is_some_and(|pattern| pattern.is_match(text))
-}
-
-/// Whether a source that has failed with this message might compile without the header.
-pub fn may_have_caused(message: &str) -> bool {
-    !message.contains(": error: ") || SIGNS_OF_FAULT.iter().any(|sign| message.contains(sign))
 }
 
 /// The command that writes the header, with the same flags, where `compile` would write the program.

@@ -8,6 +8,7 @@ use judge_relay_judging::tokenizer;
 
 use super::adaptation::{Adaptation, Sources};
 use super::hints::Scanned;
+use super::precompiled::Precompiled;
 use super::recipe::Request;
 use super::retry::{Retry, Sign};
 use super::specifics::Specifics;
@@ -99,9 +100,10 @@ impl Specifics for CAndCpp {
 
     fn complete(&self, request: &Request<'_>, recipe: &mut Recipe) {
         // A header is kept for one command, and the names of other sources would be a part of that.
-        recipe.can_use_header = request.included.is_none()
+        let can_use_header = request.included.is_none()
             && request.layout.is_none()
             && header::suits(&request.table().compile, recipe.text.as_deref().unwrap_or(request.text));
+        recipe.precompiled = can_use_header.then_some(Precompiled::Header);
         // Only C and C++ are known to send no signal that their source does not name.
         let is_plain = is_built_in(request) && recipe.run == [format!("./{PROGRAM}")];
         let has_whole_source = !request.text.is_empty() && request.included.is_none();

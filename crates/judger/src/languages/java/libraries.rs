@@ -8,7 +8,7 @@ use judge_relay_judging::tokenizer;
 
 use crate::languages::layout::folder;
 
-const VARIABLE: &str = "CLASSPATH=";
+pub const VARIABLE: &str = "CLASSPATH=";
 const FLAGS: [&str; 3] = ["-cp", "-classpath", "--class-path"];
 /// The packages that are never a submission's. Any other package that is missing may be the submitter's fault.
 const FRAMEWORKS: [&str; 7] =

@@ -1,5 +1,6 @@
 //! What is special to Java.
 
+pub mod class_archive;
 mod hints;
 pub mod libraries;
 pub mod package;
@@ -12,7 +13,7 @@ use super::hints::Scanned;
 use super::layout::Layout;
 use super::recipe::{CLASS_OPTION, ClassNames, Request};
 use super::specifics::Specifics;
-use super::{Hint, Recipe};
+use super::{Hint, Precompiled, Recipe};
 
 pub struct Java;
 
@@ -43,6 +44,7 @@ impl Specifics for Java {
     }
 
     fn complete(&self, request: &Request<'_>, recipe: &mut Recipe) {
+        recipe.precompiled = class_archive::suits(&request.table().compile).then_some(Precompiled::ClassArchive);
         if let Some(included) = request.included {
             libraries::add_to_class_path(included.jars(), &mut recipe.environment, &mut recipe.run);
             libraries::extend_class_path(&mut recipe.run, &libraries::resource_path(included.files.keys()));

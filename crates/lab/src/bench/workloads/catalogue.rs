@@ -14,8 +14,8 @@ pub struct Workload {
     pub source: &'static str,
     /// If it does, it is correct.
     pub compiles: bool,
-    /// Whether its first submission makes the judger build a precompiled header.
-    pub builds_header: bool,
+    /// Whether its first submission makes the judger precompile a header or a class archive.
+    pub precompiles: bool,
     /// Otherwise each submission has a source that the judger has never compiled.
     pub repeats_source: bool,
     pub cases: usize,
@@ -77,7 +77,7 @@ const SMALL: Workload = Workload {
     language: CPP,
     source: include_str!("programs/sort.cpp"),
     compiles: true,
-    builds_header: false,
+    precompiles: false,
     repeats_source: false,
     cases: 20,
     case: |index| sorting(200, index),
@@ -101,14 +101,14 @@ const TINY: Workload = Workload {
 };
 
 pub const WORKLOADS: &[Workload] = &[
-    Workload { builds_header: true, ..SMALL },
+    Workload { precompiles: true, ..SMALL },
     Workload { id: "same_source", title: "the same source again", repeats_source: true, ..SMALL },
     Workload {
         id: "syntax_error",
         title: "C++ with a syntax error",
         source: concat!(include_str!("programs/sort.cpp"), "int lacks_semicolon\n"),
         compiles: false,
-        builds_header: true,
+        precompiles: true,
         ..SMALL
     },
     LARGE,
@@ -131,6 +131,7 @@ pub const WORKLOADS: &[Workload] = &[
         title: "Java, 20 small cases",
         language: JAVA,
         source: include_str!("programs/Main.java"),
+        precompiles: true,
         ..SMALL
     },
     Workload {

@@ -20,7 +20,7 @@ use super::rounds::timed;
 use super::{BenchSettings, ProgressSink, median};
 
 const JURY_SOURCE: &str = "jury.c";
-/// A precompiled header is ready after about this many compilations without it.
+/// A precompiled file is ready after about this many compilations without it.
 const WARM_UPS: usize = 3;
 
 /// The languages of the workloads that this machine can run.
@@ -65,7 +65,7 @@ async fn measure_one(
     let verdict = if workload.compiles { "accepted" } else { "compile_error" };
     let judge = async || clients.judge(&submission(workload, "bench"), verdict).await;
     let first = timed(judge()).await?;
-    if workload.builds_header {
+    if workload.precompiles {
         for _ in 0..WARM_UPS {
             judge().await?;
         }
@@ -84,7 +84,7 @@ async fn measure_one(
     let first_id = format!("judger/{}_first_ms", workload.id);
     let cold = Figure::beside(&first_id, "  its first submission, ms", first * 1e3, median(&bare_ms));
     let warm = Figure::in_rounds(&id, &format!("{}, ms", workload.title), judged_ms, bare_ms).note(note);
-    Ok(if workload.builds_header { vec![warm, cold] } else { vec![warm] })
+    Ok(if workload.precompiles { vec![warm, cold] } else { vec![warm] })
 }
 
 fn submission(workload: &Workload, user: &str) -> Value {
