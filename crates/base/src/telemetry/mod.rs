@@ -201,9 +201,9 @@ metrics! {
     slot_active: IntGaugeVec ["slot"],
     /// 1 for the slot's `wal_status`: `reserved`, `extended`, `unreserved`, `lost`, or `unused` before its first use.
     slot_wal_status: IntGaugeVec ["slot", "status"],
-    /// Estimated share of PostgreSQL's disk that is in use; only if its size is set.
+    /// Estimated share of PostgreSQL's disk that is in use; only with `up`, or if the disk's size or path is set.
     disk_used_ratio: GaugeVec,
-    /// Time until that disk is full; only if its size is set and its use grows.
+    /// Time until that disk is full; only if its size is known and its use is growing.
     disk_full_seconds: GaugeVec,
     /// Rows written to the archive.
     archived_rows_total: IntCounter,
