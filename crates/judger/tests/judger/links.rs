@@ -3,7 +3,9 @@
 use std::io::{ErrorKind, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
-use std::thread;
+use std::sync::mpsc::{self, RecvTimeoutError, Sender};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
 
 use judge_relay_judger::stand_in::Impairment;
 use judge_relay_protocol::flow::deferral::{MISSING_HEADER, Missing, STUCK_MAX};
@@ -125,6 +127,34 @@ struct StalledDownload {
     response: Vec<u8>,
 }
 
+/// Sends a byte each second, so that the judger doesn't give up on a download however long the test takes.
+struct Trickle {
+    stop: Sender<()>,
+    sender: JoinHandle<()>,
+}
+
+impl Trickle {
+    fn start(mut stream: TcpStream, rest: Vec<u8>) -> Trickle {
+        let (stop, stopped) = mpsc::channel();
+        let sender = thread::spawn(move || {
+            let mut sent = 0;
+            loop {
+                match stopped.recv_timeout(Duration::from_secs(1)) {
+                    Ok(()) => return stream.write_all(&rest[sent..]).unwrap(),
+                    Err(RecvTimeoutError::Timeout) if stream.write_all(&rest[sent..=sent]).is_ok() => sent += 1,
+                    Err(_) => return,
+                }
+            }
+        });
+        Trickle { stop, sender }
+    }
+
+    fn finish(self) {
+        self.stop.send(()).unwrap();
+        self.sender.join().unwrap();
+    }
+}
+
 impl StalledDownload {
     /// Packing takes seconds, so prepare all downloads first. One that has begun would count as silent meanwhile.
     fn prepare(user: &str) -> StalledDownload {
@@ -146,17 +176,17 @@ impl StalledDownload {
     }
 
     /// Submits the job, and returns once the download has its turn. Only then does the judger store any of it.
-    fn take_turn(&self, rig: &Rig, work: &Path) -> TcpStream {
+    fn take_turn(&self, rig: &Rig, work: &Path) -> Trickle {
         let begun = || {
             let folder = work.read_dir().unwrap().next().unwrap().unwrap().path();
             let sizes = folder.read_dir().unwrap().filter_map(|file| Some(file.ok()?.metadata().ok()?.len()));
-            sizes.filter(|size| (900..1_000).contains(size)).count()
+            sizes.filter(|size| (900..2_000).contains(size)).count()
         };
         let before = begun();
         rig.submit(&self.job);
-        let stream = self.begin();
+        let trickle = Trickle::start(self.begin(), self.response[1_000..].to_vec());
         until(begun, |count| *count > before);
-        stream
+        trickle
     }
 
     fn expect_no_turn(&self) {
@@ -165,13 +195,14 @@ impl StalledDownload {
         assert!(!stream.read(&mut [0]).is_err_and(|error| error.kind() == ErrorKind::WouldBlock));
     }
 
-    fn finish(&self, mut stream: TcpStream) {
-        stream.write_all(&self.response[1_000..]).unwrap();
+    fn send_all(&self) {
+        self.begin().write_all(&self.response[1_000..]).unwrap();
     }
 }
 
 fn judger_in(work: &Path, slots: &str) -> Rig {
-    let flags = ["--download-allow", "loopback", "--drain-ms", "0", "--slots", slots];
+    // With --download-ms, a trickle doesn't fail for being slow.
+    let flags = ["--download-allow", "loopback", "--download-ms", "600000", "--drain-ms", "0", "--slots", slots];
     let work = ["--work-dir", work.to_str().unwrap()];
     Rig::new(Sandbox::Local, "plaintext,shell", &[&flags[..], &work, &NO_ISOLATION].concat())
 }
@@ -184,10 +215,10 @@ fn large_downloads_take_turns() {
     let small = job_with_noise(LARGE - 2_000, |data| rig.web.file("/small", data));
     let packed = zip([("a", &vec![0; LARGE][..])]);
 
-    let bobs_stream = bob.take_turn(&rig, work.path());
+    let bobs_download = bob.take_turn(&rig, work.path());
     rig.submit(&bob_again.job);
     bob_again.expect_no_turn();
-    let anns_stream = ann.take_turn(&rig, work.path());
+    let anns_download = ann.take_turn(&rig, work.path());
     // A download that has failed needs a turn too, and doesn't count as failing while it waits for one.
     rig.submit(&cy.job);
     let (mut stream, _) = cy.server.accept().unwrap();
@@ -195,21 +226,22 @@ fn large_downloads_take_turns() {
     stream.write_all(&answer(404, "", b"page")).unwrap();
     cy.expect_no_turn();
     until(|| rig.status().link_failures, Vec::is_empty);
-    rig.submit(&job_with_data(&rig.web.file("/packed", packed.clone()), &packed));
+    let packed_job = rig.submit(&job_with_data(&rig.web.file("/packed", packed.clone()), &packed));
     rig.web.until_request("/packed");
     rig.expect(&small, "Accepted");
+    let results = rig.web.requests(&format!("/job/{packed_job}/finish"));
+    assert!(results.is_empty(), "a small zip with large files waits for a turn");
 
-    bob.finish(bobs_stream);
-    ann.finish(anns_stream);
+    bobs_download.finish();
+    anns_download.finish();
     thread::scope(|scope| {
         for download in [&bob_again, &cy] {
-            scope.spawn(|| download.finish(download.begin()));
+            scope.spawn(|| download.send_all());
         }
     });
     for job in 1..=rig.last_job() {
         assert_eq!(kinds_of(&rig.result(job)), "Accepted");
     }
-    assert_eq!(rig.web.requests("/packed").len(), 2, "a small zip with large files waits for a turn");
 }
 
 /// The job's own step gets the checker, so the turn that it was waiting for stays free.
@@ -223,12 +255,12 @@ fn a_job_that_has_its_file_stops_waiting_for_a_turn() {
     let job = with(typed::three(typed::SLEEP), "/check", json!({"checker": typed::jury("testlib", "shell", "")}));
     let job = with(with(job, "/check/checker/program/source", source), typed::CPU, 60_000);
 
-    let [stream, _second, _third] = [&first, &second, &third].map(|one| one.take_turn(&rig, work.path()));
+    let [download, _second, _third] = [&first, &second, &third].map(|one| one.take_turn(&rig, work.path()));
     let number = rig.submit(&job);
     let _too_slow_for_a_slot = checker.server.accept().unwrap();
     checker.expect_no_turn();
-    first.finish(stream);
-    checker.finish(checker.begin());
+    download.finish();
+    checker.send_all();
     let updates = || rig.web.requests(&format!("/job/{number}/update"));
     until(updates, |all| all.iter().any(|update| update.body.contains("judging")));
 
