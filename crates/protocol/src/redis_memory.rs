@@ -52,6 +52,15 @@ impl Memory {
     pub fn is_filled_by(self, stream_bytes: u64) -> bool {
         self.is_short() && stream_bytes >= self.reserve() / 4
     }
+
+    /// Whether to trim streams of this total size. Small ones free little memory, so they're kept until half of the
+    /// reserve is gone.
+    pub fn needs_trimming(self, stream_bytes: u64) -> bool {
+        match self {
+            Memory::Limited { used, limit } if used <= limit - self.reserve() / 2 => self.is_filled_by(stream_bytes),
+            _ => self.is_short(),
+        }
+    }
 }
 
 /// The ID of a stream entry.
@@ -91,9 +100,13 @@ impl Trimmed {
         EntryId::parse(id).is_some_and(|id| id <= self.until)
     }
 
-    /// Whether the limit that caused the trimming hasn't been raised since.
+    /// Whether the shortage continues. It ends when the limit is raised or half of the memory is free.
     pub fn still_applies(self, memory: Memory) -> bool {
-        memory != Memory::Unlimited && memory.limit() <= self.limit
+        match memory {
+            Memory::Unlimited => false,
+            Memory::Limited { used, limit } => limit <= self.limit && used > limit / 2,
+            Memory::Hidden { .. } => true,
+        }
     }
 }
 
@@ -129,15 +142,24 @@ mod tests {
     }
 
     #[test]
-    fn trimming_covers_ids_by_their_numbers_and_applies_until_the_limit_is_raised() {
-        let trimmed = Trimmed::parse("100-9 1048576").unwrap();
+    fn small_streams_are_kept_until_half_of_the_reserve_is_gone() {
+        assert!(!mib(120, 160).needs_trimming(100 << 20));
+        assert!(mib(121, 160).needs_trimming(10 << 20));
+        assert!(!mib(140, 160).needs_trimming(9 << 20));
+        assert!(mib(141, 160).needs_trimming(1));
+        assert!(Memory::Hidden { is_full: true }.needs_trimming(1));
+    }
+
+    #[test]
+    fn trimming_covers_ids_by_their_numbers_and_applies_until_the_shortage_ends() {
+        let trimmed = Trimmed::parse("100-9 104857600").unwrap();
         assert_eq!(
             ["99-10", "100-9", "100-10", "1000-0", ""].map(|id| trimmed.covers(id)),
             [true, true, false, false, false]
         );
         assert_eq!(
-            [mib(0, 1), mib(0, 2), Memory::Unlimited].map(|now| trimmed.still_applies(now)),
-            [true, false, false]
+            [mib(51, 100), mib(50, 100), mib(75, 101), Memory::Unlimited].map(|now| trimmed.still_applies(now)),
+            [true, false, false, false]
         );
     }
 }

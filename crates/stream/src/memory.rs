@@ -62,6 +62,15 @@ impl Streams {
         }
     }
 
+    /// Whether events have to go. The streams are measured only if memory is short.
+    pub async fn needs_trimming(&self, memory: Memory) -> StreamResult<bool> {
+        let mut bytes = 0;
+        for stream in EVENT_STREAMS.iter().filter(|_| memory.is_short()) {
+            bytes += self.estimated_bytes(&self.key(stream)).await?;
+        }
+        Ok(memory.needs_trimming(bytes))
+    }
+
     pub(super) fn trimmed_key(&self, stream: &Destination) -> String {
         format!("{}:trimmed", self.key(stream))
     }

@@ -44,7 +44,7 @@ impl Periodic for EventTrimmer {
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
     let mut memory = engine.streams.memory().await?;
     let mut progress = if memory == Memory::Unlimited { Progress::Idle } else { Progress::Done };
-    if memory.is_short() {
+    if engine.streams.needs_trimming(memory).await? {
         progress = trim(engine, &mut memory).await?;
     }
     let groups = engine.streams.blocking_groups(memory).await?;
@@ -67,7 +67,7 @@ async fn trim(engine: &Engine, memory: &mut Memory) -> anyhow::Result<Progress> 
         let trimmed: usize = counts.iter().sum();
         entries_left = entries_left.saturating_sub(trimmed);
         *memory = engine.streams.memory().await?;
-        if trimmed == 0 || (entries_left == 0 && !memory.is_short()) {
+        if trimmed == 0 || (entries_left == 0 && !engine.streams.needs_trimming(*memory).await?) {
             return Ok(Progress::Done);
         }
     }
@@ -80,7 +80,7 @@ async fn newest_that_may_go(engine: &Engine) -> anyhow::Result<[(Destination, u6
     // The time is read first, so that it also protects the entries of a master that takes over during this pass.
     let now_ms = engine.streams.now_ms().await?;
     let history = engine.streams.history().await?;
-    // Results need the room most while PostgreSQL is down, so its error doesn't end the pass.
+    // While PostgreSQL is down, a failover can't be ruled out, so recent events stay. Older ones still make room.
     let is_compared = is_compared(engine, history).await.unwrap_or(false);
     let protected = if is_compared { Duration::ZERO } else { engine.config.pace.events_resend };
     let events_ms = now_ms.saturating_sub(protected.as_millis().try_into()?);

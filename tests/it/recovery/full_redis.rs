@@ -103,7 +103,10 @@ async fn the_oldest_events_of_both_streams_make_room_and_only_near_the_limit() {
     assert!(events == own_events && (500..1_500).contains(&events), "{events}, {own_events}");
     assert_eq!(site.publish_verdict("new").await, 1);
     assert_eq!(site.codes().await, ["events_trimmed", "events_trimmed"]);
-    assert!(site.notices().await.iter().all(|notice| !notice.urgent));
+    for notice in site.notices().await {
+        assert!(!notice.urgent);
+        assert!(!notice.advice.contains("EVENTS_AGE_MS"), "a lower age would delete unacknowledged events");
+    }
 
     site.fill_to(50).await;
     assert!(site.codes().await.is_empty(), "the limit was raised");
@@ -152,6 +155,33 @@ async fn other_data_that_fills_redis_is_reported_and_no_group_is_blamed() {
     // No probe has run, so the rejected event is the only evidence.
     assert_eq!(site.publish_verdict("rejected").await, 0);
     assert_eq!(site.codes().await, ["redis_full"]);
+}
+
+#[actix::test]
+async fn a_few_events_stay_beside_other_data_until_redis_is_nearly_full() {
+    let site = Site::start().await;
+    site.append(EVENTS, 10).await;
+    site.append("another-application", 5_000).await;
+    site.fill_to(80).await;
+    assert_eq!(site.trim().await, [10, 0]);
+    assert!(site.codes().await.is_empty());
+    site.fill_to(95).await;
+    assert_eq!(site.trim().await, [0, 0]);
+    assert_eq!(site.codes().await, ["events_trimmed"]);
+    site.run::<()>("DEL another-application").await;
+    assert!(site.codes().await.is_empty(), "the shortage is over");
+}
+
+#[actix::test]
+async fn only_old_events_are_trimmed_while_postgres_fails() {
+    let site = Site::start().await;
+    site.append(EVENTS, 10).await;
+    site.publish_verdict("recent").await;
+    site.database.execute("alter table stream_losses rename to unreadable").await;
+    site.run::<()>("CONFIG SET maxmemory 1").await;
+    assert_eq!(site.trim().await, [1, 0]);
+    site.database.execute("alter table unreadable rename to stream_losses").await;
+    assert_eq!(site.trim().await, [0, 0]);
 }
 
 #[actix::test]

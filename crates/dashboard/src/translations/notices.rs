@@ -249,7 +249,7 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         ],
         EventsTrimmed => [
             "为了不超出 Redis 的内存上限，流 {} 中的事件目前只保留 {}",
-            "消费组不会漏掉任何事件。如需保留更久，请提高 maxmemory；如可接受较短的时间，请降低 `JUDGE_RELAY_EVENTS_AGE_MS`。",
+            "消费组不会漏掉任何事件。如需保留更久，请提高 maxmemory。",
         ],
         TokenExpiring => [
             "客户端令牌 {} 正在使用，将于 {} 过期",

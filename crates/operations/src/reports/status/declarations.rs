@@ -355,8 +355,7 @@ impl NoticeCode {
             ],
             EventsTrimmed => [
                 "To stay within Redis's memory limit, the stream {} is keeping events for only {}",
-                "Consumer groups don't miss any events. To keep events longer, raise maxmemory. To accept the shorter \
-                 time, lower JUDGE_RELAY_EVENTS_AGE_MS.",
+                "Consumer groups don't miss any events. To keep events longer, raise maxmemory.",
             ],
             TokenExpiring => [
                 "The client token {} is in use and expires at {}",
