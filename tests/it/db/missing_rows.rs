@@ -1,10 +1,10 @@
 //! `status` and `migrate` name row-level security and emptied tables, and the fixes that they print work.
 
 use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
-use judge_relay_store::db::migrations;
+use judge_relay_store::db::{migrations, missing_rows};
 
 use crate::harness::command::run_on;
-use crate::harness::database::{connect, rows};
+use crate::harness::database::{TestDatabase, connect, rows};
 
 /// Both outputs of a command.
 fn output(url: &str, command: &str) -> String {
@@ -49,4 +49,51 @@ async fn hidden_and_deleted_rows_are_named_with_a_fix() {
     assert!(status.contains("truncated controller_state") && !status.contains("unreachable"), "{status}");
     rows(&owner, quoted(&status, "INSERT")).await;
     assert_eq!(output(url, "status"), healthy);
+}
+
+#[tokio::test]
+async fn a_table_whose_emptiness_fails_no_read_is_named_too() {
+    let database = TestDatabase::fresh().await;
+    database.execute("truncate journey_statistics_mark").await;
+    let status = output(&database.stores.database_url, "status");
+    assert!(status.starts_with("URGENT") && status.contains("truncated journey_statistics_mark"), "{status}");
+    assert!(status.contains("Copy the missing rows"), "{status}");
+}
+
+#[tokio::test]
+async fn the_search_gives_up_at_a_locked_table() {
+    let database = TestDatabase::fresh().await;
+    let mut connection = database.pool.get().await.unwrap();
+    database.execute("truncate journey_statistics_mark").await;
+    database.execute("begin; lock table sweeps").await;
+    assert_eq!(missing_rows::find(&mut connection, None).await.unwrap(), None);
+    database.execute("rollback").await;
+    assert!(missing_rows::find(&mut connection, None).await.unwrap().is_some());
+}
+
+#[tokio::test]
+async fn a_monitoring_role_that_sees_less_than_the_service_raises_no_alarm() {
+    let postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
+    migrations::run(&postgres.url()).await.unwrap();
+    let owner = connect(&postgres.url()).await;
+    rows(&owner, "insert into deployment_marks (mark, role) values ('a replica', 'postgres')").await;
+    rows(&owner, "create role monitor login; grant select on all tables in schema public to monitor").await;
+    let url = &postgres.url().replace("//postgres", "//monitor");
+    let healthy = output(url, "status");
+
+    rows(&owner, "revoke select on journey_statistics_mark from monitor").await;
+    assert_eq!(output(url, "status"), healthy);
+    let policy = "grant select on journey_statistics_mark to monitor;
+        alter table journey_statistics_mark enable row level security;
+        create policy nothing on journey_statistics_mark to monitor using (false)";
+    rows(&owner, policy).await;
+    assert_eq!(output(url, "status"), healthy);
+
+    // The second table makes the read fail. The third leaves only the replica's session to name the service's role.
+    rows(&owner, "set application_name = 'judge-relay engine'").await;
+    for table in ["instances", "controller_state", "deployment_marks"] {
+        rows(&owner, &format!("alter table {table} enable row level security")).await;
+        let status = output(url, "status");
+        assert!(status.contains("This status is incomplete") && !status.contains("URGENT"), "{table}: {status}");
+    }
 }

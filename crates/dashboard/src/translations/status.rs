@@ -15,6 +15,7 @@ wording! {
     OwnDiskAdvice "请为 {} 所在的磁盘腾出空间：删除该磁盘上的其他文件，或扩容磁盘。不要删除该目录中的任何内容。服务会自行恢复，无需重启。"
     DataFolder "数据目录"
     RowsAreHidden "行级安全隐藏了服务的数据行"
+    RowsAreHiddenFromReader "行级安全对读取状态的角色隐藏了数据行，因此状态不完整。服务使用的是另一个角色"
     CapLeavesSlotsIdle "有提交在等待，槽位却空闲：`JUDGE_RELAY_IN_FLIGHT_CAP` 允许 {} 个任务，其中通道预留 {} 个，而评测后端有 {} 个槽位"
     GlobalCapAdvice "请在所有副本上将该变量设为槽位数的两倍，或减少预留。使用自带的评测机时，也可以不设置该变量。"
     JudgingStalls "评测已有 {} 没有进展：{}{}{}"

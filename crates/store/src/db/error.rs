@@ -13,6 +13,8 @@ pub type StoreResult<T> = Result<T, StoreError>;
 
 /// `query_canceled`, which is also the code of a statement timeout.
 const TIMED_OUT: &str = "57014";
+/// `lock_not_available`.
+pub(crate) const LOCK_NOT_AVAILABLE: &str = "55P03";
 /// `in_failed_sql_transaction`.
 const FOLLOWS_ANOTHER_ERROR: &str = "25P02";
 /// The constraint that `link_problem_version()` names in its errors.

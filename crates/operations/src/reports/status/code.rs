@@ -140,7 +140,8 @@ impl NoticeCode {
                     GaugesMissing,
                 ],
             ),
-            RowsMissing => outage(Everyone, &[PostgresError, PostgresDenied, ActorFailing, GaugesMissing]),
+            RowsMissing if is_severe => outage(Everyone, &[PostgresError, PostgresDenied, ActorFailing, GaugesMissing]),
+            RowsMissing => note(Nobody, &[]),
             PostgresUnreachable => outage(
                 Everyone,
                 &[PostgresRestarting, PostgresSlow, ActorFailing, GaugesMissing, ConsumerLag, ResultsUndelivered],

@@ -79,7 +79,7 @@ impl StoreFacts {
         // A command may run with another role than the service.
         let mut connection = pool.get().await?;
         let service_role = decision::service_role(&mut connection).await?;
-        let missing_rows = missing_rows::hidden(&mut connection, service_role.as_deref()).await?;
+        let missing_rows = missing_rows::find(&mut connection, service_role.as_deref()).await?;
         let rights = match whose.include_unowned {
             true => privileges::wrong_rights(&mut connection, service_role.as_deref()).await?,
             false => Vec::new(),
@@ -129,12 +129,17 @@ impl StoreFacts {
         let is_slow = fault.cause == HealthCause::PostgresSlow;
         let locks = if is_slow { locks_without_pool(pool, limit).await.unwrap_or_default() } else { Vec::new() };
         let lacks_right = fault.cause == HealthCause::PostgresDenied && matches!(error, StoreError::Temporary { .. });
+        let found = match (&migration_wait, &missing_rows) {
+            (Some(_), _) => Some(HealthCause::Migrating.into()),
+            (None, Some(MissingRows::Hidden { is_service: false, .. })) => None,
+            (None, _) => Some(fault),
+        };
         StoreFacts {
             is_partial: lacks_right || locks.iter().any(|lock| lock.blocks_reads),
             is_unreadable: true,
             missing_rows,
             locks,
-            found: Some(if migration_wait.is_some() { HealthCause::Migrating.into() } else { fault }),
+            found,
             migration_wait,
             barred: pool.connector().barred_hosts(),
             dns_faults: pool.connector().dns_faults(),
@@ -191,7 +196,13 @@ impl StoreFacts {
 
     /// Is a process known to run, or known to be unable to write its heartbeat?
     pub(super) fn explains_missing_heartbeats(&self) -> bool {
-        !self.reports.is_empty() || self.found.is_some() || self.missing_rows.is_some()
+        let are_rows_to_blame = match &self.missing_rows {
+            Some(MissingRows::Hidden { is_service: false, tables, .. }) => {
+                tables.iter().any(|name| name == "instances")
+            }
+            missing => missing.is_some(),
+        };
+        !self.reports.is_empty() || self.found.is_some() || are_rows_to_blame
     }
 
     /// The causes that the replicas report, as far as they are faults of a store.
@@ -286,8 +297,9 @@ impl StoreFacts {
         let detail = (!self.hides_details).then(|| missing.to_string());
         let notice = Notice { detail, ..Notice::new(C::RowsMissing, []) };
         match missing {
-            MissingRows::Hidden { .. } => notice.saying(T::RowsAreHidden),
-            MissingRows::Emptied { .. } => notice,
+            MissingRows::Hidden { is_service: false, .. } => notice.saying(T::RowsAreHiddenFromReader),
+            MissingRows::Hidden { is_service: true, .. } => notice.saying(T::RowsAreHidden).severe_if(true),
+            MissingRows::Emptied { .. } => notice.severe_if(true),
         }
     }
 
@@ -359,7 +371,12 @@ async fn locks_without_pool(pool: &Pool, limit: Duration) -> Option<Vec<Lock>> {
 
 /// The pools of a replica that can't start hand out no connection.
 async fn missing_rows_without_pool(pool: &Pool, limit: Duration) -> Option<MissingRows> {
-    let read = async { missing_rows::find(&mut *pool.connector().single().await?, None).await };
+    let read = async {
+        let mut connection = pool.connector().single().await?;
+        // The table that names the role may be unreadable too.
+        let service_role = decision::service_role(&mut connection).await.unwrap_or_default();
+        missing_rows::find(&mut connection, service_role.as_deref()).await
+    };
     tokio::time::timeout(limit, read).await.ok()?.ok()?
 }
 

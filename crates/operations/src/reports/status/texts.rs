@@ -16,6 +16,8 @@ crate::common::phrase::texts! {
         Don't delete anything in that folder. The service recovers by itself, without a restart."
     DataFolder "the data folder"
     RowsAreHidden "Row-level security hides the service's rows"
+    RowsAreHiddenFromReader "This status is incomplete because row-level security hides rows from the role that's \
+        reading it. The service uses another role"
     CapLeavesSlotsIdle "Submissions wait while slots are idle: JUDGE_RELAY_IN_FLIGHT_CAP allows {} jobs, of which \
         lanes reserve {}, but the judge has {} slots"
     GlobalCapAdvice "Set that variable to twice the slots on all replicas, or lower the reserves. With the included \

@@ -1,10 +1,14 @@
 -- Returns each role from which row-level security hides all rows of some tables, with those tables. A table with a
--- permissive policy for the role isn't listed, because that policy may let the service see everything.
+-- permissive policy for the role isn't listed, because that policy may let the service see everything. The service's
+-- role comes first.
 --
 -- `tables`: our tables
--- `service`: the service's role, which is checked in addition to the current one
+-- `service`: the service's role, which is checked in addition to the current one; null if it is the current one
 
-select quote_ident(r.rolname) as role, array_agg(c.relname::text order by c.relname) as tables
+select
+    quote_ident(r.rolname) as role,
+    coalesce(r.rolname::text = {service}, true) as is_service,
+    array_agg(c.relname::text order by c.relname) as tables
 from pg_roles r
 cross join pg_class c
 where r.rolname::text in ({service}, current_user::text)
@@ -24,4 +28,4 @@ where r.rolname::text in ({service}, current_user::text)
             and case grantee when 0 then true else pg_has_role(r.oid, grantee, 'usage') end
     )
 group by r.rolname
-order by r.rolname
+order by is_service desc

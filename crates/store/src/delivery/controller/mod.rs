@@ -16,11 +16,11 @@ use judge_relay_protocol::controller::{ControllerModel, Time};
 use judge_relay_protocol::flow::limit::News;
 use serde_json::{Value, json};
 
+use crate::db::error::LOCK_NOT_AVAILABLE;
 use crate::db::sql::{Sql, row, sql, sql_file};
 use crate::schema::controller_reports;
 use crate::{Pool, StoreError, StoreResult};
 
-const LOCK_NOT_AVAILABLE: &str = "55P03";
 const READ: &str = "select model, last_heard_at, started_until, clock_timestamp() as now from controller_state";
 /// The outer query reads the clock after the wait for the lock.
 const LOCK: &str = "select *, clock_timestamp() as now

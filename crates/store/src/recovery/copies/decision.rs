@@ -8,6 +8,7 @@ use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 use crate::audit::{self, Action, DONE};
+use crate::db::denied::unless_denied;
 use crate::db::sql::{Sql, sql, sql_file};
 use crate::delivery::instances::DEAD_AFTER_SECONDS;
 use crate::{Pool, StoreResult};
@@ -68,11 +69,18 @@ pub async fn working_heartbeat(pool: &Pool) -> StoreResult<Option<DateTime<Utc>>
     Ok(newest.get_result(&mut pool.get().await?).await?)
 }
 
-/// The role of the replica that was accepted last.
+/// The role of the replica that was accepted last. If row-level security hides that, it's the role of a connected one.
 pub async fn service_role(connection: &mut AsyncPgConnection) -> StoreResult<Option<String>> {
     let statement =
         sql!("select (select role from deployment_marks where role is not null order by seen_at desc limit 1)");
-    Ok(statement.get_result(connection).await?)
+    if let Some(role) = statement.get_result::<Option<String>>(connection).await? {
+        return Ok(Some(role));
+    }
+    let connected = sql!(
+        "select min(usename::text) from pg_stat_activity
+         where datname = current_database() and application_name = 'judge-relay engine'"
+    );
+    Ok(unless_denied(connected.get_result::<Option<String>>(connection).await)?.flatten())
 }
 
 /// The tenants and ids of the rejudge batches that would begin further judgings.
