@@ -1,12 +1,9 @@
 //! Gathers what flow control needs to say how many intents may leave each lane. The others stay in PostgreSQL, where
 //! they can be seen, ordered, paused and cancelled.
 
-use std::time::Duration;
-
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::flow::Admission;
 use judge_relay_store::delivery::outbox::{self, DestinationLine};
-use tokio::time::Instant;
 
 use super::OutboxPoller;
 
@@ -15,8 +12,6 @@ pub(super) struct WaitingLane {
     pub destination: Destination,
     pub weight: u32,
     pub admission: Admission,
-    /// How long it took to read its users' jobs.
-    pub reading_time: Duration,
 }
 
 impl OutboxPoller {
@@ -26,14 +21,12 @@ impl OutboxPoller {
         let lengths = self.engine.streams.lengths(&destinations).await?;
         let mut lanes = Vec::new();
         for (lane, entries) in waiting.into_iter().zip(lengths) {
-            let began = Instant::now();
             let mut users = Vec::new();
             if let Some((name, listing)) = lane.destination.lane().zip(self.publishing.listing()) {
                 users = outbox::jobs_by_user(&self.engine.pool, name, &lane.line, entries, listing).await?;
             }
             let admission = self.publishing.admission(entries, &users);
-            let destination = lane.destination.clone();
-            lanes.push(WaitingLane { destination, weight: lane.weight, admission, reading_time: began.elapsed() });
+            lanes.push(WaitingLane { destination: lane.destination.clone(), weight: lane.weight, admission });
         }
         Ok(lanes)
     }

@@ -134,8 +134,7 @@ impl OutboxPoller {
         let published = self.publish_claim(claim, claimed_at).await;
         let claimed = Claimed::of(rows, batch, &self.lines);
         self.is_changing_lines = false;
-        let reading_time = lanes.iter().flatten().map(|lane| lane.reading_time).sum();
-        let progress = pace::after_batch(claimed, published?, claimed_at.elapsed(), reading_time);
+        let progress = pace::after_batch(claimed, published?, claimed_at.elapsed());
         lanes.map(|_| progress)
     }
 

@@ -11,8 +11,6 @@ use tokio::time::Instant;
 pub(super) const POLL_INTERVAL_MAX: Duration = Duration::from_millis(700);
 /// The longest pause that lets rows accumulate after a small batch.
 const GATHER_MAX: Duration = Duration::from_millis(50);
-/// The pause grows by this many times the reading of the users' jobs, which costs the same for a batch of any size.
-const READING_FACTOR: u32 = 4;
 /// The shortest pause when rows wait but none can be claimed.
 const BLOCKED_PAUSE_MIN: Duration = Duration::from_millis(10);
 /// The pause after a batch of which nothing was published, for example because its stream is missing.
@@ -34,9 +32,8 @@ impl Claimed {
     }
 }
 
-/// Chooses the pause after a claim. `took` is the time for claiming and publishing, and `reading_time` the part of it
-/// in which the users' jobs were read.
-pub(super) fn after_batch(claimed: Claimed, published: usize, took: Duration, reading_time: Duration) -> Progress {
+/// Chooses the pause after a claim. `took` is the time for claiming and publishing.
+pub(super) fn after_batch(claimed: Claimed, published: usize, took: Duration) -> Progress {
     match claimed {
         Claimed { rows: 1.., .. } if published == 0 => Progress::Little(NOTHING_PUBLISHED_PAUSE),
         Claimed { has_more: true, .. } => Progress::More,
@@ -44,7 +41,7 @@ pub(super) fn after_batch(claimed: Claimed, published: usize, took: Duration, re
         // Nothing else waits, so a pause would only delay the next row.
         Claimed { rows: 1, is_drained: true, .. } => Progress::Idle,
         // A small batch costs the stores nearly as much as a large one.
-        Claimed { .. } => Progress::Little((took + READING_FACTOR * reading_time).min(GATHER_MAX)),
+        Claimed { .. } => Progress::Little(took.min(GATHER_MAX)),
     }
 }
 
@@ -87,20 +84,7 @@ mod tests {
             (1, false, false, 1, Progress::Little(GATHER_MAX)),
         ] {
             let claimed = Claimed { rows, is_drained, has_more };
-            assert_eq!(
-                after_batch(claimed, published, Duration::from_secs(1), Duration::ZERO),
-                expected,
-                "{claimed:?}"
-            );
-        }
-    }
-
-    #[test]
-    fn reading_the_users_jobs_lengthens_the_pause() {
-        let claimed = Claimed { rows: 2, is_drained: false, has_more: false };
-        for (reading_ms, pause_ms) in [(0, 12), (2, 20), (10, 50)] {
-            let progress = after_batch(claimed, 2, Duration::from_millis(12), Duration::from_millis(reading_ms));
-            assert_eq!(progress, Progress::Little(Duration::from_millis(pause_ms)));
+            assert_eq!(after_batch(claimed, published, Duration::from_secs(1)), expected, "{claimed:?}");
         }
     }
 }
