@@ -62,8 +62,11 @@ impl Streams {
         }
     }
 
-    /// Whether events have to go. The streams are measured only if memory is short.
+    /// Whether events have to go. The streams are measured only if their size can decide it.
     pub async fn needs_trimming(&self, memory: Memory) -> StreamResult<bool> {
+        if memory.needs_trimming(0) {
+            return Ok(true);
+        }
         let mut bytes = 0;
         for stream in EVENT_STREAMS.iter().filter(|_| memory.is_short()) {
             bytes += self.estimated_bytes(&self.key(stream)).await?;

@@ -96,4 +96,8 @@ async fn a_monitoring_role_that_sees_less_than_the_service_raises_no_alarm() {
         let status = output(url, "status");
         assert!(status.contains("This status is incomplete") && !status.contains("URGENT"), "{table}: {status}");
     }
+
+    rows(&owner, "truncate sweeps").await;
+    let status = output(url, "status");
+    assert!(status.contains("URGENT") && status.contains("truncated sweeps"), "{status}");
 }

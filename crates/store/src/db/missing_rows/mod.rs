@@ -66,13 +66,15 @@ pub async fn hidden(connection: &mut AsyncPgConnection, service: Option<&str>) -
     Ok(first.map(|(role, is_service, tables)| MissingRows::Hidden { role, is_service, tables }))
 }
 
-/// Finds hidden tables, or else emptied ones. The database must be migrated.
+/// Finds tables that are hidden from the service, or else emptied ones, or else those hidden only from this connection's
+/// role. The database must be migrated.
 pub async fn find(connection: &mut AsyncPgConnection, service: Option<&str>) -> StoreResult<Option<MissingRows>> {
-    if let Some(hidden) = hidden(connection, service).await? {
-        return Ok(Some(hidden));
+    let hidden = hidden(connection, service).await?;
+    if matches!(hidden, Some(MissingRows::Hidden { is_service: true, .. })) {
+        return Ok(hidden);
     }
     let tables = emptied(connection, service).await?;
-    Ok((!tables.is_empty()).then_some(MissingRows::Emptied { tables }))
+    Ok(if tables.is_empty() { hidden } else { Some(MissingRows::Emptied { tables }) })
 }
 
 /// Finds nothing if one of the tables is locked or this role isn't allowed to read it.
