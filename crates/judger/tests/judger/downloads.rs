@@ -231,7 +231,8 @@ fn a_deleted_work_folder_costs_a_download() {
         let parent = tempfile::tempdir().unwrap();
         let flags = ["--download-allow", "loopback", "--work-dir", parent.path().to_str().unwrap()];
         let rig = Rig::new(sandbox, "plaintext", &flags);
-        let request = expecting(hashed(&rig.web.file("/file", "3"), "3"));
+        // An exact copy of the output would be accepted by its hash, without reading the deleted file.
+        let request = expecting(hashed(&rig.web.file("/file", "3\n"), "3\n"));
         rig.expect(&request, "Accepted");
         std::fs::remove_dir_all(parent.path().read_dir().unwrap().next().unwrap().unwrap().path()).unwrap();
         rig.expect(&request, "Accepted");
