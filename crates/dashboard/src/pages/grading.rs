@@ -47,7 +47,8 @@ fn form(context: &PageContext) -> Markup {
         div.pair {
             label {
                 span { (context.label(L::Problem)) }
-                input name="problem_id" list="problems" required maxlength="128" autocomplete="off";
+                input name="problem_id" value=(context.given("problem_id")) list="problems" required maxlength="128"
+                    autocomplete="off";
             }
             label {
                 span { (context.label(L::Course)) }
@@ -72,23 +73,23 @@ fn form(context: &PageContext) -> Markup {
                 span { (context.label(label)) }
             }
         }
-        div.pair {
-            (text_field(context, "pattern", L::FilePattern, html! {
-                (context.label(L::FilePatternHelp)) " " code { (PATTERN_EXAMPLE) }
-            }))
+        div.three {
             (text_field(context, "column", L::GradeColumn, html! { (context.label(L::GradeColumnHelp)) }))
         }
-        (rare_fields(context))
+        (advanced_options(context))
         div { button { (context.label(L::GradeHandIns)) } }
         progress hidden aria-labelledby="grading-status" {}
         p #grading-status role="status" {}
     } }
 }
 
-fn rare_fields(context: &PageContext) -> Markup {
+fn advanced_options(context: &PageContext) -> Markup {
     html! { details {
         summary { (context.label(L::GradingMoreOptions)) }
-        div.three {
+        div.pair {
+            (text_field(context, "pattern", L::FilePattern, html! {
+                (context.label(L::FilePatternHelp)) " " code { (PATTERN_EXAMPLE) }
+            }))
             label { span { (context.label(L::Platform)) } select name="platform" data-flag="--platform" {
                 option value="" { (context.label(L::RecognisePlatform)) }
                 @for name in PLATFORMS { option value=(name.to_lowercase()) translate="no" { (name) } }

@@ -87,7 +87,7 @@ pub(super) fn correction(context: &PageContext) -> Markup {
             data-uploading=(context.label(L::UploadRuns)) data-unchanged=(context.label(L::UploadChangedNothing))
             data-labels=(problem_changes::labels(context)) {
             input #correction-problem type="hidden" name="problem_id";
-            input type="hidden" name="keep_options" value="true";
+            input type="hidden" name="keep_options" value="true" data-default="true";
             label.grow {
                 span { (context.label(L::CorrectedProblem)) }
                 input type="file" name="zip" accept=".zip,.kpp" required;

@@ -2,6 +2,7 @@
 
 use judge_relay_api::admin::problems;
 use judge_relay_api::error::ApiError;
+use judge_relay_judging::problem::Convention;
 use judge_relay_operations::problems::previous_options::OptionMap;
 use judge_relay_operations::problems::report::ProblemVersion;
 use maud::{Markup, html};
@@ -55,7 +56,13 @@ pub(super) fn judging(context: &PageContext, version: &ProblemVersion) -> Markup
         _ => context.label(L::ProblemComparison),
     };
     html! {
-        (label(version.judging)) " (" (verbatim(version.convention.as_str())) ")"
+        @match (version.judging, version.convention) {
+            ("comparison", Convention::Icpc) => { (context.label(L::ComparesTokens)) }
+            ("comparison", Convention::Cms) => { (context.label(L::ComparesTokensByLine)) }
+            ("comparison", _) => { (context.label(L::ComparesLines)) }
+            (way, Convention::Heng) => { (label(way)) }
+            (way, convention) => { (label(way)) " (" (verbatim(convention.as_str())) ")" }
+        }
         @if let Some(way) = version.after_interactor { " → " (label(way)) }
         @if version.has_grader { " → " (context.label(L::ProblemGrader)) }
     }

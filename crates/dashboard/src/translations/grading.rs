@@ -27,7 +27,7 @@ labels! {
     GradeColumnHelp
         "Optional: for Canvas, the assignment's title, unless it is the problem's id."
         "可选：Canvas 中的作业标题；与题目 ID 相同时可留空。"
-    GradingMoreOptions "Platform, language and contest" "平台、语言和比赛"
+    GradingMoreOptions "Advanced options: file pattern, language and more" "高级选项：文件匹配模式、语言等"
     Platform "Platform" "平台"
     RecognisePlatform "Recognise it" "自动识别"
     GradingLanguageHelp "By default, a file's extension tells it." "默认由文件扩展名决定。"
