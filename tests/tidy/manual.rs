@@ -38,14 +38,13 @@ fn every_metric_is_listed_with_its_labels() {
             Some((_, labels)) => format!("| `{name}` | {} |", labels.replace(['"', ']'], "")),
             None => format!("| `{name}` | |"),
         });
-    assert_table("docs/operating/monitoring.md", "metric", rows);
+    assert_table("docs/operating/monitoring.md", "Metric", rows);
 }
 
 #[test]
 fn every_code_of_the_status_is_listed() {
     let page = text_of("docs/operating/failure-modes.md");
-    // The table of incidents only gives examples.
-    let tables = page.split("\n\n").filter(|block| block.starts_with('|') && !block.starts_with("| shown |"));
+    let tables = page.split("\n\n").filter(|block| block.starts_with('|'));
     let listed: Vec<&str> = tables.flat_map(quoted).collect();
     let missing = NoticeCode::ALL.into_iter().filter(|code| !listed.contains(&code.as_str()));
     let problems: Vec<String> =

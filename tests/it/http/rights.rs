@@ -55,7 +55,8 @@ fn routes() -> impl Iterator<Item = Route> {
         let (needs, _) = section.split_once("\nPermission: [")?.1.split_once(']')?;
         Some(Route::named(section.lines().next()?, needs))
     });
-    let others = table("needs").flat_map(|(needs, names)| names.split(", ").map(move |name| Route::named(name, needs)));
+    let others =
+        table("Requires").flat_map(|(needs, names)| names.split(", ").map(move |name| Route::named(name, needs)));
     with_token.chain(others)
 }
 
@@ -149,7 +150,7 @@ async fn store_tokens(database: &Client) {
 
 impl Caller {
     fn may(self, needs: &str) -> bool {
-        static ROLES: LazyLock<BTreeMap<&str, &str>> = LazyLock::new(|| table("permission").collect());
+        static ROLES: LazyLock<BTreeMap<&str, &str>> = LazyLock::new(|| table("Permission").collect());
         ROLES[needs].split(", ").any(|role| role == self.role) && (needs != "control" || self.shared_controls)
     }
 

@@ -139,7 +139,7 @@ async fn waits_and_bodies_at_their_limits_stay_below_the_sum_of_the_formula() {
         "{without_waits} MiB at first, {with_waits} MiB with the waits, {peak} MiB with all; \
          {batches} batches and {finishes} finishes were stored"
     );
-    let manual = include_str!("../../../docs/operating/performance.md").split_once("| sum | | ").unwrap().1;
+    let manual = include_str!("../../../docs/operating/performance.md").split_once("| Total | | ").unwrap().1;
     assert!(peak + saved_mib < manual.split(' ').next().unwrap().replace(',', "").parse().unwrap(), "{peak} MiB");
 }
 

@@ -49,7 +49,7 @@ fn every_metric_is_listed() {
 
     let metrics = rig.get("/metrics").body;
     let served = metrics.lines().filter_map(|line| line.strip_prefix("# TYPE judge_relay_judger_")?.split(' ').next());
-    let listed = first_column("operating/monitoring.md", "judger's metric");
+    let listed = first_column("operating/monitoring.md", "Judger metric");
     assert_eq!(served.collect::<BTreeSet<_>>(), listed.iter().map(String::as_str).collect());
 }
 
