@@ -13,7 +13,6 @@ pub mod app;
 pub mod commands;
 #[cfg(feature = "lab")]
 pub mod demo;
-mod installation_drill;
 
 /// The version with the id of its sources, as replicas report it: `0.6.0+3fa9c1d2`.
 pub const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+", env!("SOURCE_ID"));

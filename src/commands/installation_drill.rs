@@ -1,4 +1,4 @@
-//! `drill installation`: token, output and exit code. The drill is in `crate::installation_drill`.
+//! `drill installation`: token, output and exit code. The drill is in `judge_relay_installation_drill`.
 
 use std::process::ExitCode;
 
@@ -8,8 +8,7 @@ use judge_relay_base::table::table;
 use judge_relay_base::visible;
 use judge_relay_cli::out;
 use judge_relay_cli::output::fail;
-
-use crate::installation_drill::{self, InstallationReport, Settings};
+use judge_relay_installation_drill::{self as installation_drill, InstallationReport, Settings};
 
 pub(super) const HELP: &str =
     "Needs the service's JUDGE_RELAY_ADMIN_TOKEN in the environment. It submits with a token of its own, \

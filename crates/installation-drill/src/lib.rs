@@ -28,7 +28,7 @@ use self::actors::FailedActors;
 use self::client::{Client, Failure, Page, Request};
 use self::load::Load;
 use self::programs::Language;
-pub(crate) use self::report::InstallationReport;
+pub use self::report::InstallationReport;
 
 /// The user of all submissions, and the beginning of the names of the tokens.
 const NAME: &str = judge_relay_store::operator::tokens::DRILL_NAME;
@@ -39,7 +39,7 @@ const CLEAN_UP_LIMIT: Duration = Duration::from_secs(12);
 
 /// What to drill, and how.
 #[derive(Args)]
-pub(crate) struct Settings {
+pub struct Settings {
     /// The service: http://judge-relay:8080.
     #[arg(long, value_parser = service_url)]
     url: Url,
@@ -86,7 +86,7 @@ struct Drill<'a> {
 }
 
 /// Runs the drill. Whatever goes wrong with the installation is in the report. Errors: the CA file cannot be used.
-pub(crate) async fn run(settings: &Settings, admin_token: &str) -> anyhow::Result<InstallationReport> {
+pub async fn run(settings: &Settings, admin_token: &str) -> anyhow::Result<InstallationReport> {
     let began = Instant::now();
     let name = format!("{NAME}-{}", Uuid::now_v7().simple());
     let admin = Client::new(settings, admin_token)?;

@@ -14,23 +14,23 @@ const NAMED_MAX: usize = 10;
 
 /// The result of a drill.
 #[derive(Serialize)]
-pub(crate) struct InstallationReport {
-    pub(crate) ok: bool,
-    pub(crate) seconds: f64,
-    pub(crate) submissions: usize,
+pub struct InstallationReport {
+    pub ok: bool,
+    pub seconds: f64,
+    pub submissions: usize,
     /// Submissions that are stored once, with the right verdict of their first generation.
-    pub(crate) verdicts: usize,
+    pub verdicts: usize,
     /// Submissions with exactly one verdict event, which has the right verdict.
-    pub(crate) events: usize,
+    pub events: usize,
     /// Failed POSTs of submissions. Those that succeed when repeated do not fail the drill.
-    pub(crate) client_errors: usize,
+    pub client_errors: usize,
     /// The same by kind.
     errors: BTreeMap<String, usize>,
     /// From the first POST to the event.
-    pub(crate) slowest_verdict_seconds: f64,
-    pub(crate) restarts: usize,
-    pub(crate) crashes: usize,
-    pub(crate) problems: Vec<String>,
+    pub slowest_verdict_seconds: f64,
+    pub restarts: usize,
+    pub crashes: usize,
+    pub problems: Vec<String>,
 }
 
 impl InstallationReport {
