@@ -11,8 +11,6 @@
 pub mod actors;
 pub mod app;
 pub mod commands;
-#[cfg(feature = "lab")]
-pub mod demo;
 
 /// The version with the id of its sources, as replicas report it: `0.6.0+3fa9c1d2`.
 pub const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+", env!("SOURCE_ID"));

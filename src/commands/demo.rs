@@ -1,4 +1,4 @@
-//! `demo`: options and output. The demo itself is `crate::demo`.
+//! `demo`: options and output. The demo itself is `judge_relay_demo`.
 
 use std::pin::pin;
 use std::process::ExitCode;
@@ -7,10 +7,9 @@ use clap::Args;
 use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::fail;
 use judge_relay_cli::{asked_to_stop, err, out};
+use judge_relay_demo::{self as demo, DemoSettings, real_programs};
 use judge_relay_stack::{PrivateStack, Storage, Variables, export_path};
 use serde::Serialize;
-
-use crate::demo::{self, DemoSettings, real_programs};
 
 /// The conventional exit code after Ctrl-C.
 const INTERRUPTED: u8 = 130;
