@@ -75,7 +75,7 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
             "crates/http-client/",
             "crates/controller/",
             "crates/operations/src/delivery/self_test.rs",
-            "src/commands/health.rs",
+            "crates/commands/src/health.rs",
             "crates/stack/src/probe.rs",
             "crates/operations/src/common/api_client.rs",
         ],

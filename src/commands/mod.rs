@@ -1,27 +1,19 @@
-//! The command line: the commands that run a server or a tool. The operator commands are in `judge_relay_cli`.
+//! The command line: it lists every command, and runs the service and the judger. The operator commands are in
+//! `judge_relay_cli`, and the tool commands are in `judge_relay_commands`.
 
-mod backup;
-#[cfg(feature = "lab")]
-mod bench;
 mod check;
-#[cfg(feature = "lab")]
-mod demo;
-#[cfg(feature = "lab")]
-mod drill;
-mod fake_controller;
-mod health;
 mod help;
-mod installation;
-mod installation_drill;
 mod judger;
 mod serve;
-mod up;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use judge_relay_cli::output::{self, fail, print};
+use judge_relay_commands::{backup, fake_controller, health, installation, installation_drill, up};
+#[cfg(feature = "lab")]
+use judge_relay_commands::{bench, demo, drill};
 
 /// Judges the submissions of a contest or course site, and applies each verdict exactly once.
 #[derive(Parser)]

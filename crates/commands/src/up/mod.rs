@@ -19,7 +19,7 @@ use judge_relay_stack::{
 };
 
 /// The end of `--help`.
-pub(super) const HELP: &str = "\
+pub const HELP: &str = "\
 Runs until Ctrl-C or SIGTERM, logs to standard error, and restarts a part that dies, and a judger or service that \
 is frozen for 60 s. PostgreSQL and Redis (or Valkey) must be installed, not running.
 
@@ -44,7 +44,7 @@ const UNOPTIMISED: &str = "This build is not optimised, so it needs much more pr
     installation, use the package, or `cargo build --release`. Both can continue with this folder.";
 
 #[derive(Args)]
-pub(super) struct UpOptions {
+pub struct UpOptions {
     /// The folder for all data and secrets. The first start makes it.
     #[arg(long, env = DATA_VARIABLE, value_name = "DIR")]
     data: PathBuf,
@@ -62,7 +62,7 @@ pub(super) struct UpOptions {
 }
 
 /// Runs the installation until SIGTERM or SIGINT.
-pub(super) fn up(options: UpOptions) -> ExitCode {
+pub fn up(options: UpOptions) -> ExitCode {
     logging::start(LOG);
     match actix::System::new().block_on(run(options)) {
         Ok(()) => ExitCode::SUCCESS,

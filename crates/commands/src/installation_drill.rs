@@ -10,14 +10,14 @@ use judge_relay_cli::out;
 use judge_relay_cli::output::fail;
 use judge_relay_installation_drill::{self as installation_drill, InstallationReport, Settings};
 
-pub(super) const HELP: &str =
+pub const HELP: &str =
     "Needs the service's JUDGE_RELAY_ADMIN_TOKEN in the environment. It submits with a token of its own, \
 which it revokes at the end. Actors panic in replicas with JUDGE_RELAY_DRILLS=true, and restart in order in the others.
 
 Exit codes: 0 every actor came back, and every submission got one right verdict and one event; 1 otherwise.";
 
 #[derive(Args)]
-pub(super) struct InstallationOptions {
+pub struct InstallationOptions {
     #[command(flatten)]
     settings: Settings,
     /// Print the result as one line of JSON.
@@ -25,7 +25,7 @@ pub(super) struct InstallationOptions {
     json: bool,
 }
 
-pub(super) fn drill(options: &InstallationOptions) -> ExitCode {
+pub fn drill(options: &InstallationOptions) -> ExitCode {
     let tokens = from_process("JUDGE_RELAY_ADMIN_TOKEN").and_then(|tokens| clean(&tokens).ok()).unwrap_or_default();
     // During a rotation the variable is `new,old`, and replicas that have not restarted know only the old token.
     let Some(token) = tokens.split(',').map(str::trim).rfind(|token| !token.is_empty()) else {

@@ -17,7 +17,7 @@ use serde::Serialize;
 const LOG: &str = "error";
 
 /// The end of `--help`: the baseline of each part.
-pub(super) const HELP: &str = "\
+pub const HELP: &str = "\
 PostgreSQL and Redis must be installed. Each part starts its own stores, fake judge and replicas.
 The fake judge takes 32 callbacks at once and judges in no time: end to end is the speed of this service, not of a judge.
 
@@ -54,7 +54,7 @@ Exit codes: 0 measured, 1 something was lost, duplicated or stalled, or a file c
 
 /// What is measured, and how much of it.
 #[derive(Args)]
-pub(super) struct Arguments {
+pub struct Arguments {
     /// What to measure [default: relay, end-to-end and idle-latency].
     #[arg(value_enum)]
     parts: Vec<BenchPart>,
@@ -196,7 +196,7 @@ struct Document<'a> {
 }
 
 /// Runs the benchmarks and prints the results.
-pub(super) fn bench(arguments: &Arguments) -> ExitCode {
+pub fn bench(arguments: &Arguments) -> ExitCode {
     logging::start(LOG);
     match arguments.run(&arguments.options()) {
         Ok((report, _)) if arguments.json => judge_relay_cli::output::print(&Document {

@@ -16,7 +16,7 @@ const INTERRUPTED: u8 = 130;
 
 /// The subcommands of `drill` that need private stores.
 #[derive(Subcommand)]
-pub(super) enum DrillCommand {
+pub enum DrillCommand {
     /// List the drills with their descriptions.
     List,
     /// Run drills on this machine, one after another. Needs no configuration.
@@ -31,7 +31,7 @@ pub(super) enum DrillCommand {
 
 /// Which drills, and how.
 #[derive(Args)]
-pub(super) struct RunOptions {
+pub struct RunOptions {
     /// Names of drills; `drill list` shows them.
     #[arg(required_unless_present = "all", conflicts_with = "all", value_parser = named)]
     names: Vec<&'static Drill>,
@@ -66,7 +66,7 @@ pub(super) struct RunOptions {
 }
 
 /// The end of `--help`.
-pub(super) const HELP: &str = "Each drill of `drill run` starts a private PostgreSQL and Redis, several replicas and a fake judge (`real-programs`, `standby` and `links`: the judger, with a local sandbox). It submits continuously with idempotency keys, retrying after a 503 or a timeout, and injects faults into the real processes. When all work is finished, an oracle checks every guarantee against the tables, the streams and the judge's records. A drill needs no configuration and leaves nothing behind, even after Ctrl-C.
+pub const HELP: &str = "Each drill of `drill run` starts a private PostgreSQL and Redis, several replicas and a fake judge (`real-programs`, `standby` and `links`: the judger, with a local sandbox). It submits continuously with idempotency keys, retrying after a 503 or a timeout, and injects faults into the real processes. When all work is finished, an oracle checks every guarantee against the tables, the streams and the judge's records. A drill needs no configuration and leaves nothing behind, even after Ctrl-C.
 
 The fake judge repeats failed callbacks after 2 to 3.5 s, not after 40 to 70 s as heng-controller does. Retry delays and deadlines are also shorter than in production, so recovery is faster here.
 
@@ -82,7 +82,7 @@ fn named(name: &str) -> Result<&'static Drill, String> {
 }
 
 /// Runs the subcommand.
-pub(super) fn drill(command: DrillCommand) -> ExitCode {
+pub fn drill(command: DrillCommand) -> ExitCode {
     match command {
         DrillCommand::List => list(),
         DrillCommand::Run(options) => run(options),

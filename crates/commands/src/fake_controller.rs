@@ -15,7 +15,7 @@ use judge_relay_fake_controller::{Config, JournalDetail, Key, Switches, Timing};
 
 /// The options of the fake judge.
 #[derive(Args)]
-pub(super) struct FakeControllerOptions {
+pub struct FakeControllerOptions {
     /// The address to listen on; port 0 picks a free port.
     #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:8081")]
     listen: SocketAddr,
@@ -60,7 +60,7 @@ pub(super) struct FakeControllerOptions {
 }
 
 /// The end of `--help`.
-pub(super) const HELP: &str = "\
+pub const HELP: &str = "\
 It implements heng-controller's protocol: it checks signatures, takes jobs, and sends updates and a finish to the callback \
 URLs, with retries. It judges nothing: the verdict comes from a comment in the submitted source, or is random.
 
@@ -88,7 +88,7 @@ The next three jobs lose their answer, one in ten is finished twice:
 It prints the base URL to give to a service as HENG_BASE_URL, and runs until Ctrl-C.";
 
 /// Runs it until a signal.
-pub(super) fn fake_controller(options: FakeControllerOptions) -> ExitCode {
+pub fn fake_controller(options: FakeControllerOptions) -> ExitCode {
     logging::start("warn,judge_relay=info");
     match run(options) {
         Ok(()) => ExitCode::SUCCESS,

@@ -7,7 +7,7 @@ use judge_relay_cli::SYSTEM_FOLDER;
 use judge_relay_stack::stores::NewerPostgres;
 use judge_relay_stack::{DataFolder, quoted};
 
-use crate::commands::installation::start_command;
+use crate::installation::start_command;
 
 /// A system is upgraded while `up` runs.
 const LOOK_EVERY: Duration = Duration::from_secs(30);

@@ -17,14 +17,14 @@ const ANSWER_BYTES_MAX: usize = 64 << 10;
 const LISTEN: &str = "JUDGE_RELAY_LISTEN";
 
 #[derive(Args)]
-pub(super) struct HealthOptions {
+pub struct HealthOptions {
     /// An http:// URL that answers 2xx while all is well, such as the judger's /readyz [default: /readyz at
     /// JUDGE_RELAY_PROBE_LISTEN or JUDGE_RELAY_LISTEN].
     #[arg(long)]
     url: Option<String>,
 }
 
-pub(super) fn health(options: &HealthOptions) -> ExitCode {
+pub fn health(options: &HealthOptions) -> ExitCode {
     let listen = || from_process("JUDGE_RELAY_PROBE_LISTEN").filter(|address| !address.trim().is_empty());
     let url = options.url.clone().unwrap_or_else(|| readyz_at(listen().or_else(|| from_process(LISTEN))));
     let asked = actix::System::new().block_on(async { tokio::time::timeout(LIMIT, ask(&url)).await });

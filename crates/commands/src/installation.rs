@@ -16,7 +16,7 @@ const SERVER_FLAGS: [&str; 3] = ["--database-url", "--redis-url", "--url"];
 
 /// If this command works on a data folder, executes the command again with that installation's variables, and does not
 /// return. A process cannot change its own environment without unsafe code.
-pub(super) fn apply_variables() -> anyhow::Result<()> {
+pub fn apply_variables() -> anyhow::Result<()> {
     let Some(folder) = folder() else { return Ok(()) };
     let published = DataFolder::published(&folder).with_context(|| {
         format!("{DATA_VARIABLE} must name a folder in which `judge-relay up` has started, and you must be its owner")
@@ -46,7 +46,7 @@ pub(super) fn start_command(folder: &Path) -> String {
 }
 
 /// `up` takes `--data`, so users try it on other commands too, where clap would suggest `--database-url`.
-pub(super) fn with_data_tip(error: clap::Error) -> clap::Error {
+pub fn with_data_tip(error: clap::Error) -> clap::Error {
     let is_data = matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(name)) if name == "--data");
     if error.kind() != ErrorKind::UnknownArgument || !is_data {
         return error;

@@ -10,19 +10,19 @@ use judge_relay_cli::{SYSTEM_FOLDER, err, out};
 use judge_relay_stack::DATA_VARIABLE;
 use judge_relay_stack::backup::{Purpose, create};
 
-pub(super) const BACKUP_HELP: &str = "\
+pub const BACKUP_HELP: &str = "\
 The backup is a tar archive of the database, settings.env and your own files in the folder. It holds all secrets, so \
 only you can read it. The installation may be running.
 
 Exit codes: 0 done, 1 no backup was made.";
 
-pub(super) const RESTORE_HELP: &str = "\
+pub const RESTORE_HELP: &str = "\
 Restore only backups that you trust, because a dump can run commands.
 
 Exit codes: 0 done, 1 nothing was restored.";
 
 #[derive(Args)]
-pub(super) struct BackupOptions {
+pub struct BackupOptions {
     /// The file to make, such as judge.tar. It must not exist.
     file: PathBuf,
     /// The folder of `up`.
@@ -31,7 +31,7 @@ pub(super) struct BackupOptions {
 }
 
 #[derive(Args)]
-pub(super) struct RestoreOptions {
+pub struct RestoreOptions {
     /// A file of `judge-relay backup`, or a folder with settings.env and a dump.sql of pg_dumpall.
     backup: PathBuf,
     /// The folder to make. If it exists, it must be empty.
@@ -43,7 +43,7 @@ pub(super) struct RestoreOptions {
     copy: bool,
 }
 
-pub(super) fn backup(options: &BackupOptions) -> ExitCode {
+pub fn backup(options: &BackupOptions) -> ExitCode {
     if let Err(error) = create(&options.data, &options.file) {
         return fail(&format!("no backup was made: {error:#}"));
     }
@@ -52,7 +52,7 @@ pub(super) fn backup(options: &BackupOptions) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-pub(super) fn restore(options: &RestoreOptions) -> ExitCode {
+pub fn restore(options: &RestoreOptions) -> ExitCode {
     let purpose = if options.copy { Purpose::TrialCopy } else { Purpose::Replacement };
     let restored = match judge_relay_stack::backup::restore(&options.backup, &options.data, purpose) {
         Ok(restored) => restored,

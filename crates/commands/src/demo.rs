@@ -16,7 +16,7 @@ const INTERRUPTED: u8 = 130;
 
 /// The options of the demo.
 #[derive(Args)]
-pub(super) struct DemoOptions {
+pub struct DemoOptions {
     /// Compile and run real programs: `local` in a sandbox on this machine, or in the go-judge at this URL. Without it, judging is imitated.
     #[arg(long, value_name = "local|URL", value_parser = super::up::sandboxes, conflicts_with_all = ["count", "concurrency", "seed", "hopeless"])]
     judge: Option<String>,
@@ -45,7 +45,7 @@ pub(super) struct DemoOptions {
 }
 
 /// The end of `--help`.
-pub(super) const HELP: &str = "\
+pub const HELP: &str = "\
 Starts a private PostgreSQL and Redis, a fake judge and the service. Submits over HTTP, waits for the verdicts, and \
 checks that verdicts, events, counters and jobs add up. All data is deleted at the end; `judge-relay up` keeps it.
 
@@ -70,7 +70,7 @@ gcc, g++ and python3.
 Exit codes: 0 every count and verdict agrees, 1 one does not (a sentence says which), 130 Ctrl-C.";
 
 /// Runs the demo.
-pub(super) fn demo(arguments: &DemoOptions) -> ExitCode {
+pub fn demo(arguments: &DemoOptions) -> ExitCode {
     logging::start("error");
     let ended = match &arguments.judge {
         Some(sandbox) => with_judger(sandbox, arguments),
