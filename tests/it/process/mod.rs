@@ -1,4 +1,4 @@
-//! The program as a process: its start, supervision, limits, clock and output.
+//! The program as a process: its start, limits, clock and output.
 
 mod alerts;
 mod check;
@@ -15,6 +15,6 @@ mod limits;
 mod overload;
 mod private_stores;
 mod secrets;
-mod supervision;
+mod stalled_log;
 mod terminal;
 mod up;

@@ -9,4 +9,3 @@ mod escalation;
 mod health;
 mod loops;
 mod restarts;
-mod stalled_log;
