@@ -1,7 +1,10 @@
 //! The properties of the reader of problems.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
+use std::fs;
 use std::io::Write;
+use std::os::unix::ffi::OsStrExt;
 
 use judge_relay_judging::problem::{Definition, Details, FileHash, UploadOptions};
 use judge_relay_package::{Bounds, Destination, Error, Input, Package, read, write_zip};
@@ -40,7 +43,22 @@ pub fn zip(files: &Files) -> Vec<u8> {
     zip.finish().expect("memory")
 }
 
-pub fn file_with(content: &[u8]) -> std::fs::File {
+/// A temporary folder with these files.
+pub fn folder(files: &Files) -> tempfile::TempDir {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    for (path, content) in files {
+        let link = str::from_utf8(path).ok().and_then(|path| path.split_once(" -> "));
+        let path = folder.path().join(OsStr::from_bytes(link.map_or(&path[..], |(link, _)| link.as_bytes())));
+        fs::create_dir_all(path.parent().expect("a parent")).expect("room for it");
+        match link {
+            Some((_, target)) => std::os::unix::fs::symlink(target, path).expect("room for it"),
+            None => fs::write(path, content).expect("room for it"),
+        }
+    }
+    folder
+}
+
+pub fn file_with(content: &[u8]) -> fs::File {
     let mut file = tempfile::tempfile().expect("a temporary file");
     file.write_all(content).expect("room for it");
     file

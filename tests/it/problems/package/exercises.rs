@@ -2,8 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::folder;
-use super::properties::files_of;
+use super::properties::{files_of, folder};
 use super::verify::{problems, start};
 use crate::harness::command::run_on;
 

@@ -3,8 +3,7 @@
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
-use super::folder;
-use super::properties::files_of;
+use super::properties::{files_of, folder};
 use crate::harness::app::{Processes, TestApp};
 use crate::harness::cases::run_cases;
 use crate::harness::command::run_on;

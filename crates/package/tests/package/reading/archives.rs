@@ -224,7 +224,8 @@ fn a_download_is_unpacked_only_into_its_folder() {
     let unpack = |files: &[(&str, &str)]| {
         let folder = tempfile::tempdir().unwrap();
         let zip = folder.path().join("all.zip");
-        std::fs::write(&zip, crate::harness::problems::zip_of(files)).unwrap();
+        let files = files.iter().map(|(path, text)| (path.as_bytes().to_vec(), text.as_bytes().to_vec())).collect();
+        std::fs::write(&zip, super::zip(&files)).unwrap();
         let unpacked = judge_relay_package::unpack(Input::Local(zip), &folder.path().join("files"), 4, |_| 3, |_| None);
         unpacked.map(|()| folder).map_err(|error| error.to_string())
     };
@@ -239,11 +240,7 @@ fn a_download_is_unpacked_only_into_its_folder() {
     assert!(unpack(&[("a.py", "1"), ("a.py", "2")]).unwrap_err().contains("a.py: File exists"));
     assert!(unpack(&[("xx/a.py", "1"), ("xx", "2")]).unwrap_err().contains("xx: File exists"));
 
-    // The writer of zips would remove the dots.
-    let mut bytes = crate::harness::problems::zip_of(&[("xx/a.py", "1")]);
-    while let Some(at) = bytes.windows(3).position(|part| part == b"xx/") {
-        bytes[at..at + 2].copy_from_slice(b"..");
-    }
+    let bytes = super::zip(&vec![(b"../a.py".to_vec(), b"1".to_vec())]);
     let zip = folder.path().join("all.zip");
     std::fs::write(&zip, bytes).unwrap();
     let refused =

@@ -6,8 +6,8 @@ use serde_json::json;
 
 use super::{assert_refused, assert_warns, cases, groups, read, read_after, read_for, read_with};
 
-const POLYGON: &str = include_str!("../../../../fuzz/corpus/package/polygon");
-const ICPC: &str = include_str!("../../../../fuzz/corpus/package/test-groups");
+const POLYGON: &str = include_str!("../../../../../fuzz/corpus/package/polygon");
+const ICPC: &str = include_str!("../../../../../fuzz/corpus/package/test-groups");
 const OLDER_JUDGER: &str = "icpc,jobs,testlib,named_files,scores";
 
 #[test]
@@ -20,7 +20,7 @@ fn each_format_has_its_unit() {
             Some(CheckerPoints::Percent),
         ),
         (&POLYGON.replace("points=", "other="), None),
-        (include_str!("../../../../fuzz/corpus/package/hydro"), Some(CheckerPoints::Hydro)),
+        (include_str!("../../../../../fuzz/corpus/package/hydro"), Some(CheckerPoints::Hydro)),
         (&icpc, Some(CheckerPoints::Icpc)),
         (&icpc.replace("sum", "pass-fail"), None),
         (ICPC, None),

@@ -6,9 +6,9 @@ use serde_json::json;
 
 use super::{assert_no_warning, assert_refused, assert_warns, cases, groups, read};
 
-const LEGACY: &str = include_str!("../../../../fuzz/corpus/package/scoring");
-const GRADED: &str = include_str!("../../../../fuzz/corpus/package/graders");
-const CURRENT: &str = include_str!("../../../../fuzz/corpus/package/test-groups");
+const LEGACY: &str = include_str!("../../../../../fuzz/corpus/package/scoring");
+const GRADED: &str = include_str!("../../../../../fuzz/corpus/package/graders");
+const CURRENT: &str = include_str!("../../../../../fuzz/corpus/package/test-groups");
 
 #[test]
 fn groups_share_linked_and_copied_cases() {

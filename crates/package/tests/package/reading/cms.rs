@@ -5,8 +5,8 @@ use serde_json::json;
 
 use super::{assert_refused, assert_warns, groups, jury_source, read, read_with};
 
-const FILES: &str = include_str!("../../../../fuzz/corpus/package/cms");
-const GROUPS: &str = include_str!("../../../../fuzz/corpus/package/cms-groups");
+const FILES: &str = include_str!("../../../../../fuzz/corpus/package/cms");
+const GROUPS: &str = include_str!("../../../../../fuzz/corpus/package/cms-groups");
 
 #[test]
 fn a_task_is_read() {

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::{assert_refused, assert_warns, cases, data_text, groups, read, read_for, read_with};
 
-const FILES: &str = include_str!("../../../../fuzz/corpus/package/hydro");
+const FILES: &str = include_str!("../../../../../fuzz/corpus/package/hydro");
 
 #[test]
 fn an_export_is_read() {

@@ -5,9 +5,9 @@ use serde_json::json;
 
 use super::{assert_no_warning, assert_refused, assert_warns, groups, read, read_with};
 
-const TASK: &str = include_str!("../../../../fuzz/corpus/package/ioi");
-const AUTHORS: &str = include_str!("../../../../fuzz/corpus/package/ioi-authors");
-const ITALIAN: &str = include_str!("../../../../fuzz/corpus/package/cms");
+const TASK: &str = include_str!("../../../../../fuzz/corpus/package/ioi");
+const AUTHORS: &str = include_str!("../../../../../fuzz/corpus/package/ioi-authors");
+const ITALIAN: &str = include_str!("../../../../../fuzz/corpus/package/cms");
 const BATCH: &str = r#""task_type": "Batch", "task_type_params": "{}""#;
 const CHECKER: &str = "@checker/checker.cpp\nchecker\n";
 const TESTLIB_FOR_CMS: &str = "@testlib.h\n// This version is modified to be compatible with CMS.\n";

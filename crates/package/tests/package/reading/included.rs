@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{assert_refused, assert_warns, cases, read, read_with};
 
-const FILES: &str = include_str!("../../../../fuzz/corpus/package/included");
+const FILES: &str = include_str!("../../../../../fuzz/corpus/package/included");
 
 #[test]
 fn drivers_imply_languages() {

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::{assert_refused, groups, read};
 
-const FILES: &str = include_str!("../../../../fuzz/corpus/package/polygon");
+const FILES: &str = include_str!("../../../../../fuzz/corpus/package/polygon");
 
 #[test]
 fn a_full_package_is_read() {

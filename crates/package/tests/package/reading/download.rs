@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::{assert_refused, jury_source, read_with};
 
-const FILES: &str = include_str!("../../../../fuzz/corpus/package/download");
+const FILES: &str = include_str!("../../../../../fuzz/corpus/package/download");
 
 #[test]
 fn edited_files_and_options_count() {
