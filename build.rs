@@ -4,9 +4,11 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::Path;
 use std::{fs, io};
 
-/// What the binary is made from, apart from `tests` and `tests.rs`. A hash instead of a commit, because the
-/// image is built without Git.
+/// What the binary is made from. A hash instead of a commit, because the image is built without Git.
 const SOURCES: [&str; 3] = ["crates", "migrations", "src"];
+
+/// Files and folders that never reach the binary, so editing them must neither rebuild it nor change its id.
+const IGNORED: [&str; 4] = ["README.md", "examples", "tests", "tests.rs"];
 
 fn main() -> io::Result<()> {
     let mut hasher = DefaultHasher::new();
@@ -21,7 +23,7 @@ fn main() -> io::Result<()> {
 }
 
 fn add(path: &Path, hasher: &mut DefaultHasher) -> io::Result<()> {
-    if path.file_stem().is_some_and(|stem| stem == "tests") {
+    if IGNORED.iter().any(|name| path.ends_with(name)) {
         return Ok(());
     }
     if !path.is_dir() {
