@@ -19,7 +19,12 @@ COPY migrations migrations
 COPY crates crates
 COPY src src
 # Without the demo, the benchmarks and the drills on private stores, which need servers that the image lacks.
-RUN cargo build --profile dist --locked --no-default-features --package judge-relay
+# The cache saves compiling third-party crates. Ours are always cleaned out first, because COPY keeps timestamps, and
+# Cargo would miss an edited file that looks older than the cached build.
+RUN --mount=type=cache,id=judge-relay-target,target=/build/target,sharing=locked \
+    cargo clean --profile dist --locked --workspace \
+    && cargo build --profile dist --locked --no-default-features --package judge-relay \
+    && cp target/dist/judge-relay .
 
 COPY scripts/licences scripts/
 RUN cargo fetch --locked && scripts/licences notices > THIRD-PARTY-NOTICES
@@ -29,7 +34,7 @@ FROM debian:bookworm-slim
 RUN apt-get update \
     && apt-get install -y --no-install-recommends ca-certificates \
     && rm -rf /var/lib/apt/lists/*
-COPY --from=build /build/target/dist/judge-relay /usr/local/bin/judge-relay
+COPY --from=build /build/judge-relay /usr/local/bin/judge-relay
 COPY LICENSE-APACHE LICENSE-MIT /usr/share/doc/judge-relay/
 COPY --from=build /build/THIRD-PARTY-NOTICES /usr/share/doc/judge-relay/
 COPY --from=testlib --chmod=644 /testlib.h /usr/local/include/testlib.h
