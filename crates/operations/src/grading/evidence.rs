@@ -14,7 +14,7 @@ use super::verdicts;
 use super::verification::Verified;
 use crate::common::retry::again;
 use crate::problems::verify::{Trial, WaitingSolution};
-use crate::reports::submissions::details::Details;
+use crate::reports::submissions::details::{Details, adds_to_verdict};
 use crate::{Outcome, Session};
 
 pub(super) async fn read(session: Session<'_>, version: &Version, verified: Verified) -> Outcome<Evidence> {
@@ -78,7 +78,8 @@ async fn judged(
         Some(Verdict::Accepted) => vec![CaseResult::Passed; definition.cases.len()],
         _ => cases_of_failed_model(session, definition, trial, exceeded_ms).await?,
     };
-    let messages = Vec::from_iter(trial.message.iter().chain(&trial.error_output).map(|text| text.trim_end()));
+    let message = trial.message.iter().filter(|text| adds_to_verdict(text));
+    let messages = Vec::from_iter(message.chain(&trial.error_output).map(|text| text.trim_end()));
     Ok(Solution {
         path: trial.path.clone(),
         language: canonical_language(&trial.language),

@@ -16,7 +16,7 @@ use judge_relay_grading::projects::problem_files::ProblemFiles;
 use super::run::Run;
 use crate::Outcome;
 use crate::common::retry::operate_again;
-use crate::reports::plain_text::{named, text_of_points, text_of_submission};
+use crate::reports::plain_text::{named, text_of_points, text_of_submission, text_of_verdict};
 use crate::reports::results::feedback;
 use crate::reports::results::{ResultRow, ResultTable};
 
@@ -143,7 +143,7 @@ impl Writer<'_> {
         let points = points.map(|points| format!("points of this file: {}\n", rounded(points))).unwrap_or_default();
         match verdict.shown(one, self.evidence) {
             Some(text) => points + text,
-            None => format!("{points}verdict: {name}"),
+            None => points + text_of_verdict(name).as_str(),
         }
     }
 }

@@ -3,13 +3,14 @@
 use chrono::SecondsFormat;
 use judge_relay_base::{table, visible};
 use judge_relay_grading::grades::rounded;
-use judge_relay_judging::job::result::{Difference, Excerpt, Explanation};
+use judge_relay_judging::job::result::{Difference, ExceededLimit, Excerpt, Explanation};
 
 use super::results::ResultCell;
 use super::results::feedback::Feedback;
-use super::submissions::details::{Details, ReportedCase};
+use super::submissions::details::{Details, ReportedCase, adds_to_verdict};
 
 const FILE_WIDTH: usize = 80;
+const MIB: f64 = 1_048_576.0;
 
 /// Lays out a head and its rows.
 type Table = fn(&[&str], &[Vec<String>]) -> String;
@@ -33,29 +34,58 @@ pub fn text_of_points(cell: &ResultCell) -> String {
 pub fn text_of_submission(feedback: Option<&Feedback>) -> String {
     let Some(feedback) = feedback else { return "The submission is no longer stored.".to_owned() };
     let submission = &feedback.submission;
-    let mut text = submission.verdict.as_ref().map(|verdict| format!("verdict: {verdict}\n")).unwrap_or_default();
+    let mut text =
+        submission.verdict.as_ref().map(|verdict| text_of_verdict(verdict.as_str()) + "\n").unwrap_or_default();
     let received = submission.created_at.to_rfc3339_opts(SecondsFormat::Secs, true);
     text += &format!("submission: {}, received {received}", submission.id);
     if feedback.has_secret_files {
         text += "\nThe problem has secret files. Output and messages that could quote them are left out.";
     }
-    text + text_of_details(&feedback.details, table_in_file).as_str()
+    text + paragraphs(&feedback.details, cases_for_student(&feedback.details.cases), in_words).as_str()
 }
 
-/// A file does not depend on the terminal of the process that writes it.
-fn table_in_file(head: &[&str], rows: &[Vec<String>]) -> String {
-    let rows = Vec::from_iter(rows.iter().map(|row| row.iter().map(|cell| visible::line(cell)).collect()));
-    table::within(FILE_WIDTH, head, &rows)
+/// For a student.
+pub fn text_of_verdict(verdict: &str) -> String {
+    format!("verdict: {}", in_words(verdict))
+}
+
+fn in_words(code: &str) -> String {
+    code.replace('_', " ")
+}
+
+/// It leaves out the empty columns, and doesn't depend on the terminal of the process that writes the file.
+fn cases_for_student(cases: &[ReportedCase]) -> String {
+    let row = |(case, number): (&ReportedCase, usize)| {
+        let amount = |number: &Option<serde_json::Number>| number.as_ref()?.as_f64();
+        let is_waiting = case.limit == Some(ExceededLimit::WallTime);
+        [
+            case.name.clone().unwrap_or_else(|| number.to_string()),
+            in_words(case.verdict) + if is_waiting { " (by the clock)" } else { "" },
+            amount(&case.time).map(|ms| format!("{:.2} s", ms / 1e3)).unwrap_or_default(),
+            amount(&case.memory).map(|bytes| format!("{:.1} MiB", bytes / MIB)).unwrap_or_default(),
+            case.extra_message.clone().filter(|text| adds_to_verdict(text)).unwrap_or_default(),
+        ]
+    };
+    let rows = Vec::from_iter(cases.iter().zip(1..).map(row));
+    let head = ["case", "result", "time", "memory", "message"];
+    let shown = || (0..head.len()).filter(|at| rows.iter().any(|row| !row[*at].is_empty()));
+    let cells = Vec::from_iter(rows.iter().map(|row| shown().map(|at| visible::line(&row[at])).collect()));
+    table::within(FILE_WIDTH, &Vec::from_iter(shown().map(|at| head[at])), &cells)
+}
+
+/// For the terminal.
+pub fn text_of_details(details: &Details, table: Table) -> String {
+    paragraphs(details, cases(&details.cases, table), str::to_owned)
 }
 
 /// Each paragraph follows an empty line.
-pub fn text_of_details(details: &Details, table: Table) -> String {
+fn paragraphs(details: &Details, table_of_cases: String, spelled: fn(&str) -> String) -> String {
     let mut paragraphs = vec![details.compile_message.as_deref().unwrap_or_default().trim_end().to_owned()];
     if details.cases.first().is_some_and(|case| !case.verdict.starts_with("compile_")) {
-        paragraphs.push(cases(&details.cases, table));
+        paragraphs.push(table_of_cases);
     }
     paragraphs.extend((1..).zip(&details.cases).filter_map(|(number, case)| team_message(number, case)));
-    paragraphs.extend(details.explained().map(|(case, one)| explanation(case, one)));
+    paragraphs.extend(details.explained().map(|(case, one)| explanation(case, &spelled(case.verdict), one)));
     paragraphs.extend(details.sandbox.iter().map(|name| format!("sandbox: {}", visible::line(name))));
     paragraphs.iter().filter(|text| !text.is_empty()).flat_map(|text| ["\n\n", text.as_str()]).collect()
 }
@@ -85,9 +115,9 @@ fn team_message(number: usize, case: &ReportedCase) -> Option<String> {
     Some(format!("case {}{remark}\n{message}", visible::line(&name)))
 }
 
-fn explanation(case: &ReportedCase, explanation: &Explanation) -> String {
+fn explanation(case: &ReportedCase, verdict: &str, explanation: &Explanation) -> String {
     let name = case.name.clone().unwrap_or_else(|| explanation.case.to_string());
-    let mut head = vec![format!("case {name}: {}", case.verdict)];
+    let mut head = vec![format!("case {name}: {verdict}")];
     head.extend(explanation.exit_code.map(|code| format!("exit code {code}")));
     head.extend(explanation.signal.iter().map(|name| format!("signal {name}")));
     head.extend((!explanation.public).then(|| "hidden from contestants".to_owned()));

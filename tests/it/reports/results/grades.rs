@@ -110,7 +110,8 @@ async fn feedback_has_the_best_try_and_no_secret_case(site: &TestApp<Processes>)
     let text = course.feedback("bob");
     assert!(text.contains("ValueError") && text.contains("hello hello"), "{text}");
     assert!(!text.contains(SECRET) && !text.contains("secret1"), "{text}");
-    assert!(text.lines().any(|line| line.split_whitespace().eq(["2", "(secret)", "runtime_error"])), "{text}");
+    assert!(text.lines().any(|line| line.split_whitespace().eq(["2", "(secret)", "runtime", "error"])), "{text}");
+    assert!(text.contains("verdict: runtime error") && !text.contains("runtime_error"), "{text}");
 }
 
 async fn feedback_hides_cases_that_are_no_longer_open(site: &TestApp<Processes>) {
@@ -155,7 +156,7 @@ async fn feedback_quotes_no_secret_driver(site: &TestApp<Processes>) {
         let options = serde_json::from_value(json!({"include_in_runs": is_public})).unwrap();
         upload_zip(&site.database.pool, "default", "echo", &zip, options).await.unwrap();
         for (user, language, source, kept) in [
-            ("ann", "python", "def one(): pass", "runtime_error"),
+            ("ann", "python", "def one(): pass", "runtime error"),
             ("bob", "python", "def one(word): return word", "expected output"),
             ("cy", "c", "int one(void) { return misspelt; }", "misspelt"),
         ] {

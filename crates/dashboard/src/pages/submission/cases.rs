@@ -2,6 +2,7 @@
 
 use judge_relay_api::report::ReportedCase;
 use judge_relay_judging::job::result::ExceededLimit;
+use judge_relay_operations::reports::submissions::details::adds_to_verdict;
 use judge_relay_operations::reports::submissions::judgings::Judging;
 use maud::{Markup, html};
 
@@ -90,9 +91,8 @@ fn number_and_name(number: usize, case: &ReportedCase) -> Markup {
     html! { (number) @if let Some(name) = name { " " small { (verbatim(name)) } } }
 }
 
-/// The messages of the built-in comparison only abbreviate the verdict.
 pub(super) fn message(case: &ReportedCase) -> Option<&str> {
-    case.extra_message.as_deref().filter(|text| !matches!(text.trim(), "" | "AC" | "WA" | "PE"))
+    case.extra_message.as_deref().filter(|text| adds_to_verdict(text))
 }
 
 /// The verdict already names any other limit.

@@ -134,6 +134,11 @@ impl ReportedCase {
     }
 }
 
+/// The messages of the built-in comparison only abbreviate the verdict.
+pub fn adds_to_verdict(message: &str) -> bool {
+    !matches!(message.trim(), "" | "AC" | "WA" | "PE")
+}
+
 fn reported_cases(report: &Value) -> Vec<ReportedCase> {
     let text = |value: &Value| value.as_str().map(str::to_owned);
     let reported = |(index, case): (usize, &Value)| ReportedCase {
