@@ -50,6 +50,12 @@ class ChangeAnswer(TypedDict):
     count: int
 
 
+class ChangedLine(TypedDict):
+    added: bool
+    number: int
+    text: str
+
+
 CheckerPoints: TypeAlias = Literal["fraction", "percent", "points", "pc_only", "hydro", "icpc", "icpc_legacy"]
 
 
@@ -705,6 +711,11 @@ class BatchItemAnswer(TypedDict):
     submission: NotRequired[AcceptedSubmission | None]
 
 
+class ChangedFile(TypedDict):
+    change: int
+    lines: list[ChangedLine]
+
+
 class CheckerFailure(TypedDict):
     case: NotRequired[FailedCheck | None]
     error_output: Excerpt
@@ -843,6 +854,7 @@ class SubmissionList(TypedDict):
 
 class UploadedProblem(ProblemVersion):
     changed: bool
+    changed_files: NotRequired[list[ChangedFile]]
     changes: list[ProblemChange]
     dry_run: bool
     outdated_verdicts: NotRequired[Count | None]

@@ -354,6 +354,15 @@ export interface components {
             /** Format: int64 */
             count: number;
         };
+        ChangedFile: {
+            change: number;
+            lines: components["schemas"]["ChangedLine"][];
+        };
+        ChangedLine: {
+            added: boolean;
+            number: number;
+            text: string;
+        };
         CheckerFailure: {
             case?: components["schemas"]["FailedCheck"] | null;
             error_output: components["schemas"]["Excerpt"];
@@ -1192,6 +1201,7 @@ export interface components {
         };
         UploadedProblem: components["schemas"]["ProblemVersion"] & {
             changed: boolean;
+            changed_files?: components["schemas"]["ChangedFile"][];
             changes: components["schemas"]["ProblemChange"][];
             dry_run: boolean;
             outdated_verdicts?: components["schemas"]["Count"] | null;

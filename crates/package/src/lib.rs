@@ -84,6 +84,11 @@ pub struct Package {
 }
 
 impl Package {
+    /// The flat zip of the cases.
+    pub fn test_data(&self) -> io::Result<&PackageFile> {
+        Ok(self.files.iter().find(|file| file.hash == self.definition.data).ok_or(io::ErrorKind::NotFound)?)
+    }
+
     /// Fills the buffer with a part of one of the [`files`](Self::files).
     pub fn read_at(&self, file: &PackageFile, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
         file.read_at(&self.content, offset, buffer)

@@ -82,6 +82,15 @@ async fn secret_cases_stay_secret() {
     let events =
         rows(&site.database.client, "select payload from outbox_events union all select payload from event_log").await;
     assert!(!events.concat().contains(SECRET) && !site.log().contains(SECRET));
+
+    // A new version's changed lines are as secret as its cases.
+    let changed = zip_of(&[("secret1.in", "other"), ("secret1.out", "other")]);
+    upload_zip(&site.database.pool, "default", "echo", &changed, Default::default()).await.unwrap();
+    assert!(site.visit("/dashboard/problems/echo", "operator").await.text.contains(SECRET));
+    for path in ["/dashboard/problems/echo", "/v1/admin/problems/echo"] {
+        let text = site.visit(path, "viewer").await.text;
+        assert!(text.contains(" B") && text.contains("secret1") && !text.contains(SECRET), "{path}: {text}");
+    }
 }
 
 /// It rejects the output `wrong`, and throws an exception on any other.

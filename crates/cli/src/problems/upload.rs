@@ -175,7 +175,7 @@ pub(super) fn output(session: Session<'_>, uploaded: Outcome<UploadedProblem>) -
 }
 
 fn text(tenant: &str, uploaded: &UploadedProblem) -> String {
-    let UploadedProblem { current, changed, dry_run, changes, warnings, outdated_verdicts } = uploaded;
+    let UploadedProblem { current, changed, dry_run, changes, warnings, outdated_verdicts, .. } = uploaded;
     let (id, number) = (visible::line(&current.problem_id), current.version);
     let mut lines = vec![match changed {
         true if *dry_run => format!("Dry run: problem {id} would get version {number}."),

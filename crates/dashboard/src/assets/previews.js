@@ -125,15 +125,22 @@ function previewOf(response, body) {
  */
 function uploadPreviewOf(form, response) {
   const labels = JSON.parse(form.dataset.labels ?? "{}");
-  const lines = response.changes.map((/** @type {ApiObject} */ { kind, subject, name, before, after }) => {
+  /** @type {ApiObject[][]} */
+  const [changes, files] = [response.changes, response.changed_files ?? []];
+  /** @param {ApiObject} line */
+  const changedLine = ({ added, number, text }) =>
+    make(added ? "ins" : "del", { "data-line": `${number} ${added ? "+" : "−"}` }, `${text}\n`);
+  const lines = changes.map(({ kind, subject, name, before, after }, index) => {
     const line = make("li", {}, make("span", { class: "badge" }, labels[kind]), " ", labels[subject] ?? subject);
     if (name) line.append(" ", make("b", {}, shownValue("", name)));
-    if (before || after) line.append(": ", shownValue("", [before, after].filter(Boolean).join(" → ")));
+    const file = files.find((file) => file.change === index);
+    if (file) line.append(make("pre", { class: "code listing", translate: "no" }, ...file.lines.map(changedLine)));
+    else if (before || after) line.append(": ", shownValue("", [before, after].filter(Boolean).join(" → ")));
     return line;
   });
   const warnings = response.warnings.map((/** @type {string} */ text) =>
     make("p", { class: "alarm" }, apiText(text, form)),
   );
-  const changes = response.changed ? make("ul", { class: "problem-changes" }, ...lines) : form.dataset.unchanged;
-  return [...warnings, make("p", {}, changes ?? "")];
+  const list = response.changed ? make("ul", { class: "problem-changes" }, ...lines) : form.dataset.unchanged;
+  return [...warnings, make("p", {}, list ?? "")];
 }

@@ -1,6 +1,9 @@
 //! The difference between two versions of a problem.
 
+use judge_relay_api::error::ApiError;
 use judge_relay_judging::problem::difference::{Change, Kind, Subject};
+use judge_relay_operations::problems::changed_lines::{self, ChangedFile};
+use judge_relay_operations::problems::report::ProblemReport;
 use maud::{Markup, html};
 use serde_json::Value;
 
@@ -8,14 +11,26 @@ use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::parts::verbatim;
 
-/// One line for each change. `previews.js` makes the same list for a dry run.
-pub(super) fn list(context: &PageContext, changes: &[Change]) -> Markup {
-    html! { div.scroll.capped tabindex="0" { ul.problem-changes { @for change in changes {
+/// The changes since the previous version, with the changed lines if the reader may open the cases.
+pub(super) async fn of_report(context: &PageContext, report: &ProblemReport) -> Result<Markup, ApiError> {
+    let session = context.api.session(&context.caller);
+    let files = if context.may_operate() { changed_lines::of_report(session, report).await? } else { Vec::new() };
+    Ok(list(context, &report.changes, &files))
+}
+
+/// One item for each change. `previews.js` makes the same list for a dry run.
+pub(super) fn list(context: &PageContext, changes: &[Change], files: &[ChangedFile]) -> Markup {
+    html! { div.scroll.capped tabindex="0" { ul.problem-changes { @for (index, change) in changes.iter().enumerate() {
         @let values: Vec<&str> = change.before.iter().chain(&change.after).map(String::as_str).collect();
         li {
             span.badge { (context.label(kind_label(change.kind))) } " " (context.label(subject_label(change.subject)))
             @if let Some(name) = &change.name { " " b { (verbatim(name)) } }
-            @if !values.is_empty() { ": " (verbatim(&values.join(" → "))) }
+            @if let Some(file) = files.iter().find(|file| file.change == index) {
+                pre.code.listing translate="no" { @for line in &file.lines {
+                    @if line.added { ins data-line={ (line.number) " +" } { (line.text) "\n" } }
+                    @else { del data-line={ (line.number) " −" } { (line.text) "\n" } }
+                } }
+            } @else if !values.is_empty() { ": " (verbatim(&values.join(" → "))) }
         }
     } } } }
 }

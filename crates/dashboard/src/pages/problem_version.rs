@@ -69,7 +69,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
         @if let Some(previous) = report.previous_version.filter(|_| !report.changes.is_empty()) {
             section.sheet #changes {
                 h2 { (context.named(L::ProblemChangesSince, &previous.to_string())) }
-                (problem_changes::list(context, &report.changes))
+                (problem_changes::of_report(context, &report).await?)
             }
         }
         (cases(context, &report))

@@ -63,6 +63,6 @@ fn version(context: &PageContext, ReplacedVersion { problem_id, before, after, c
     html! { div {
         dt { (context.label(L::Problem)) " " (verbatim(problem_id)) }
         dd { (old) " → " (new) }
-        @if let Some(changes) = changes { dd { (problem_changes::list(context, changes)) } }
+        @if let Some(changes) = changes { dd { (problem_changes::list(context, changes, &[])) } }
     } }
 }

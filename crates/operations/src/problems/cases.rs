@@ -2,7 +2,9 @@
 
 use std::io;
 use std::ops::Range;
+use std::sync::Arc;
 
+use judge_relay_package::Package;
 use judge_relay_package::stored_zip::{Entry, Part, StoredZip};
 use judge_relay_store::StoreError;
 use judge_relay_store::problems::files::{self, StoredFile};
@@ -10,6 +12,7 @@ use judge_relay_store::problems::{Version, downloads};
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::upload::on_thread;
 use crate::{OperationError, Outcome, Session};
 
 /// The most bytes that are shown of a file.
@@ -69,8 +72,13 @@ pub(super) async fn read_in(
 
 /// The flat zip of a version.
 pub(super) struct TestData {
-    file: StoredFile,
+    file: ZipFile,
     pub zip: StoredZip,
+}
+
+enum ZipFile {
+    Stored(StoredFile),
+    Uploaded(Arc<Package>),
 }
 
 impl TestData {
@@ -78,12 +86,23 @@ impl TestData {
     pub async fn open(session: Session<'_>, version: &Version) -> Outcome<Option<TestData>> {
         let found = session.store(downloads::find(session.pool, version.id, version.definition.data)).await?;
         let Some(file) = found else { return Ok(None) };
-        let range = StoredZip::directory_range(file.bytes.unsigned_abs(), version.definition.cases.len());
-        let zip = StoredZip::open(part(session, &file, range).await?).map_err(damaged)?;
-        Ok(Some(TestData { file, zip }))
+        let directory = StoredZip::directory_range(file.bytes.unsigned_abs(), version.definition.cases.len());
+        TestData::of(session, ZipFile::Stored(file), directory).await.map(Some)
     }
 
-    async fn beginning(&mut self, session: Session<'_>, entry: Entry) -> Outcome<CaseFile> {
+    /// The test data of an upload that may not be stored yet.
+    pub async fn of_upload(session: Session<'_>, package: &Arc<Package>) -> Outcome<TestData> {
+        let bytes = package.test_data().map_err(damaged)?.size;
+        let directory = StoredZip::directory_range(bytes, package.definition.cases.len());
+        TestData::of(session, ZipFile::Uploaded(Arc::clone(package)), directory).await
+    }
+
+    async fn of(session: Session<'_>, file: ZipFile, directory: Range<u64>) -> Outcome<TestData> {
+        let zip = StoredZip::open(part(session, &file, directory).await?).map_err(damaged)?;
+        Ok(TestData { file, zip })
+    }
+
+    pub async fn beginning(&mut self, session: Session<'_>, entry: Entry) -> Outcome<CaseFile> {
         let part = part(session, &self.file, entry.range(SHOWN_BYTES)).await?;
         let content = self.zip.beginning(entry, part, SHOWN_BYTES).map_err(damaged)?;
         let bytes = entry.summary.bytes;
@@ -91,8 +110,21 @@ impl TestData {
     }
 }
 
-async fn part(session: Session<'_>, file: &StoredFile, range: Range<u64>) -> Outcome<Part> {
-    Ok(Part { offset: range.start, bytes: session.store(files::read_range(session.pool, file, range)).await? })
+async fn part(session: Session<'_>, file: &ZipFile, range: Range<u64>) -> Outcome<Part> {
+    let offset = range.start;
+    let bytes = match file {
+        ZipFile::Stored(file) => session.store(files::read_range(session.pool, file, range)).await?,
+        ZipFile::Uploaded(package) => {
+            let package = Arc::clone(package);
+            on_thread(move || {
+                let zip = package.test_data()?;
+                let mut bytes = vec![0; (range.end.min(zip.size) - offset) as usize];
+                package.read_at(zip, offset, &mut bytes).map(|()| bytes)
+            })
+            .await?
+        }
+    };
+    Ok(Part { offset, bytes })
 }
 
 fn damaged(error: io::Error) -> StoreError {

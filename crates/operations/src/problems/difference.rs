@@ -1,17 +1,14 @@
 //! Fetches what the difference between two versions needs, for uploads, reports and rejudges.
 
-use std::io;
 use std::sync::Arc;
 
 use judge_relay_judging::problem::difference::{self, Change, FileSummary, Side};
 use judge_relay_package::Package;
-use judge_relay_package::stored_zip::{Part, StoredZip};
 use judge_relay_store::operator::rejudge_batches::replacements::ReplacedVersion;
 use judge_relay_store::problems::{self, Version};
 use uuid::Uuid;
 
 use super::cases::TestData;
-use super::upload::on_thread;
 use crate::{Outcome, Session};
 
 /// The steps of a batch that get their changes. Each takes six statements, and a batch's page is refreshed often.
@@ -25,8 +22,7 @@ pub(super) async fn between(session: Session<'_>, old: &Version, new: &Version) 
 
 /// The changes that an upload makes to a stored version.
 pub(super) async fn of_upload(session: Session<'_>, old: &Version, new: &Arc<Package>) -> Outcome<Vec<Change>> {
-    let package = Arc::clone(new);
-    let files = on_thread(move || uploaded_files(&package)).await?;
+    let files = TestData::of_upload(session, new).await?.zip.summaries();
     since(session, old, Side { definition: &new.definition, details: &new.details, files: Some(&files) }).await
 }
 
@@ -53,12 +49,4 @@ async fn since(session: Session<'_>, old: &Version, new: Side<'_>) -> Outcome<Ve
 
 async fn stored_files(session: Session<'_>, version: &Version) -> Outcome<Option<Vec<[FileSummary; 2]>>> {
     Ok(TestData::open(session, version).await?.map(|data| data.zip.summaries()))
-}
-
-fn uploaded_files(package: &Package) -> io::Result<Vec<[FileSummary; 2]>> {
-    let zip = package.files.iter().find(|file| file.hash == package.definition.data).ok_or(io::ErrorKind::NotFound)?;
-    let range = StoredZip::directory_range(zip.size, package.definition.cases.len());
-    let mut bytes = vec![0; (range.end - range.start) as usize];
-    package.read_at(zip, range.start, &mut bytes)?;
-    Ok(StoredZip::open(Part { offset: range.start, bytes })?.summaries())
 }

@@ -1,6 +1,7 @@
 //! Problems that are uploaded once, so that a submission needs only its source.
 
 pub mod cases;
+pub mod changed_lines;
 pub(crate) mod difference;
 pub mod download;
 pub mod manage;

@@ -22,6 +22,8 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use super::cases::TestData;
+use super::changed_lines::{self, ChangedFile};
 use super::report::{self, ProblemVersion};
 use super::support::{self, Support};
 use super::{difference, previous_options};
@@ -56,6 +58,9 @@ pub struct UploadedProblem {
     pub dry_run: bool,
     /// All that differs from the version that was current; empty for a new problem.
     pub changes: Vec<Change>,
+    /// Only in a dry run: the changed lines of up to ten inputs and answers that are at most 4 KiB each.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub changed_files: Vec<ChangedFile>,
     /// What the uploader should check.
     pub warnings: Vec<String>,
     /// The problem's submissions that have, or wait for, a verdict from an older version. Null in a dry run, and if
@@ -73,8 +78,15 @@ impl UploadedProblem {
     ) -> UploadedProblem {
         let counted = session.store(count_outdated(session.pool, session.tenant, &version.problem_id)).await;
         let changes = if changed { changes } else { Vec::new() };
-        let current = version.into();
-        UploadedProblem { current, changed, dry_run: false, changes, warnings, outdated_verdicts: counted.ok() }
+        UploadedProblem {
+            current: version.into(),
+            changed,
+            dry_run: false,
+            changes,
+            changed_files: Vec::new(),
+            warnings,
+            outdated_verdicts: counted.ok(),
+        }
     }
 }
 
@@ -121,9 +133,15 @@ impl Upload {
         warnings.extend(support.check(definition)?);
         warnings.extend(support::unknown_languages(session, definition).await?);
         let mut changes = Vec::new();
+        let mut changed_files = Vec::new();
         if let Some(previous) = previous.as_ref().filter(|previous| !previous.has_content(definition, &package.details))
         {
             changes = difference::of_upload(session, previous, &package).await?;
+            if is_dry_run {
+                let old = (&previous.definition, TestData::open(session, previous).await?);
+                let new = (definition, Some(TestData::of_upload(session, &package).await?));
+                changed_files = changed_lines::read(session, &changes, [old, new]).await?;
+            }
             let given = package.details.options.clone().unwrap_or_default();
             warnings.extend(previous_options::dropped(previous, &given, &changes));
         }
@@ -137,8 +155,15 @@ impl Upload {
         };
         if is_dry_run {
             let (version, changed) = preview_version(session, new, previous).await?;
-            let current = ProblemVersion::from(&version);
-            return Ok(UploadedProblem { current, changed, dry_run: true, changes, warnings, outdated_verdicts: None });
+            return Ok(UploadedProblem {
+                current: ProblemVersion::from(&version),
+                changed,
+                dry_run: true,
+                changes,
+                changed_files,
+                warnings,
+                outdated_verdicts: None,
+            });
         }
         for file in &package.files {
             if store_file(session, &package, file).await? {

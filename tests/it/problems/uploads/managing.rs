@@ -48,6 +48,10 @@ async fn a_dry_run_shows_every_change() {
         "changed answer b: 1 B → 1 B",
     ];
     assert_eq!(changes(&preview), expected);
+    let lines = json!([{"added": false, "number": 1, "text": "1"}, {"added": true, "number": 1, "text": "7"}]);
+    assert_eq!(preview["changed_files"], json!([{"change": 4, "lines": lines}]));
+    let large = upload(&database, &[ONE[0], ("b.out", &"1\n".repeat(2049))], "--keep-options --dry-run");
+    assert_eq!((changes(&large).len(), &large["changed_files"]), (1, &Value::Null));
     assert_eq!(dropped(&preview), ["arguments=case_sensitive", "comparison=icpc", "time_factors=py=3"]);
     assert_eq!(database.row(STORED).await, stored);
 
