@@ -77,7 +77,7 @@ impl Entry {
 
 fn translated(text: &str, language: Language, depth: usize) -> Option<String> {
     let Some((entry, captures)) = ENTRIES.iter().find_map(|entry| Some((entry, entry.captures(text)?))) else {
-        return state_label(text)
+        return state_label(&text.replace(' ', "_"))
             .filter(|_| language == Language::Chinese)
             .map(|label| label.text(language).to_owned());
     };

@@ -57,7 +57,7 @@ fn a_teacher_grades_a_download() {
         browser.until_it_says("a proxy's timeout").await;
         assert_eq!(browser.run("return cuts").await, json!([0]));
         browser.press(GRADE).await;
-        browser.until_it_says("use the field “Keep the grades that the gradebook has”").await;
+        browser.until_it_says("use the field “Keep existing grades in the gradebook”").await;
         let students = "return [...document.querySelectorAll('#grades-rows bdi')].map((name) => name.textContent)";
         assert_eq!(browser.run(students).await, json!(["<b>Bob (Participant 2)", "Ann"]));
         dashboard.check("grading-en").await;
@@ -65,6 +65,8 @@ fn a_teacher_grades_a_download() {
 
         fs::write(file("late.zip"), zip_of(&hand_ins[..1])).unwrap();
         browser.write("#grading [name=hand_ins]", &file("late.zip")).await;
+        // The button may be under the header.
+        browser.run("scrollTo(0, 0)").await;
         browser.press(GRADE).await;
         browser.until_it_says("Replace the report?").await;
         browser.press("dialog button").await;
@@ -120,7 +122,14 @@ fn a_teacher_corrects_a_wrong_case_in_one_tab() {
             }
         };
 
-        for (language, course) in [("en", "cs1"), ("zh", "cs2")] {
+        let texts = async |selector: &str| {
+            let all = format!("[...document.querySelectorAll('{selector}')]");
+            browser.until(&format!("{all}.map((one) => one.textContent.trim()).join('|') || null")).await
+        };
+
+        for (language, course, remark) in
+            [("en", "cs1", "fails cases 2, 3: wrong answer"), ("zh", "cs2", "未通过测试点 2, 3：答案错误")]
+        {
             dashboard.go(&format!("look?language={language}&to=problems")).await;
             browser.press("main summary").await;
             browser.write("[name=zip]", &file("twice.zip")).await;
@@ -129,8 +138,8 @@ fn a_teacher_corrects_a_wrong_case_in_one_tab() {
             browser.press("dialog button[value=yes]").await;
             browser.until("/problems\\/[0-9a-f-]{36}$/.test(location.pathname)").await;
 
-            dashboard.go("grading").await;
-            for (name, text) in [("problem_id", "twice"), ("course_id", course), ("hand_ins", &file("class.zip"))] {
+            dashboard.go("grading?problem_id=twice").await;
+            for (name, text) in [("course_id", course), ("hand_ins", &file("class.zip"))] {
                 browser.write(&format!("#grading [name={name}]"), text).await;
             }
             browser.press(GRADE).await;
@@ -138,17 +147,22 @@ fn a_teacher_corrects_a_wrong_case_in_one_tab() {
                 .until("document.querySelector('#grades:focus .grades-alarm')?.innerText.includes('2 (large)')")
                 .await;
             browser.until("document.querySelector('#grades-mean').innerText === '5.83'").await;
+            assert_eq!(texts("#grades-doubted pre").await, "50|101|100");
+            browser.until("document.querySelector('#grades-doubted a').pathname.endsWith('/cases/2')").await;
             look(&format!("warning-{language}")).await;
 
             browser.write("#correction [name=zip]", &file("corrected.zip")).await;
             browser.press("#correction button").await;
+            assert_eq!(texts("dialog :is(dd, del, ins)").await, "twice|corrected.zip|101|100");
             browser.press("dialog button[value=yes]").await;
             browser.until("document.querySelector('#grades:focus [name=rejudge]')").await;
+            assert_eq!(browser.run("return document.querySelectorAll('#grades-table th').length").await, 2);
             look(&format!("outdated-{language}")).await;
             browser.press("#grades [name=rejudge]").await;
             browser.until("document.querySelector('#grades:focus #grades-mean')?.innerText === '8.33'").await;
             assert_eq!(browser.run("return document.querySelector('.grades-alarm')").await, json!(null));
             browser.until("document.querySelector('#grades code')?.innerText === 'submissions/accepted/'").await;
+            assert_eq!(texts("#grades-rows tr:has([data-grade=partial]) .wide").await, [remark; 3].join("|"));
             look(&format!("corrected-{language}")).await;
         }
     });

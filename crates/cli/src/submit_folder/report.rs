@@ -133,6 +133,7 @@ fn json_of(report: &Report) -> Value {
     json!({
         "problem": report.problem,
         "problem_warnings": report.warnings.iter().map(warning).collect::<Value>(),
+        "doubted_cases": report.doubted_cases,
         "unchecked": report.unchecked,
         "statistics": report.statistics,
         "submissions": report.graded.iter().map(submission).collect::<Value>(),

@@ -1,5 +1,8 @@
 // Modal dialogs.
 
+/** The body of a form is limited to 16 KiB. */
+const TEXTS_PER_REQUEST = 25;
+
 /** @type {WeakMap<HTMLElement, HTMLFormElement>} The form whose fields a text may name. */
 const formsOfTexts = new WeakMap();
 
@@ -23,14 +26,26 @@ function withCode(text) {
   return parts.length % 2 ? parts.map((part, at) => (at % 2 ? make("code", {}, part) : part)) : [text];
 }
 
+/**
+ * The texts in the reader's language. If that fails, the English is better than nothing.
+ * @param {string[]} texts
+ * @returns {Promise<Map<string, string>>}
+ */
+async function translationsOf(texts) {
+  const rest = [...new Set(texts)];
+  const batches = [];
+  while (rest.length) {
+    const body = new URLSearchParams(rest.splice(0, TEXTS_PER_REQUEST).map((text) => ["text", text]));
+    const response = fetch(`${root}translate`, { method: "POST", body, signal: AbortSignal.timeout(10_000) });
+    batches.push(response.then((answer) => answer.json()).catch(() => ({})));
+  }
+  return new Map((await Promise.all(batches)).flatMap(Object.entries));
+}
+
 /** @param {HTMLElement} parent */
 async function translateTexts(parent) {
   const spans = all(parent, "span", "[data-translate]");
-  if (!spans.length) return;
-  const body = new URLSearchParams([...new Set(spans.map((span) => span.textContent))].map((text) => ["text", text]));
-  // If this fails, the English is better than no dialog.
-  const response = fetch(`${root}translate`, { method: "POST", body, signal: AbortSignal.timeout(10_000) });
-  const texts = new Map(Object.entries(await response.then((answer) => answer.json()).catch(() => ({}))));
+  const texts = await translationsOf(spans.map((span) => span.textContent));
   for (const span of spans) {
     const text = texts.get(span.textContent) ?? span.textContent;
     const form = formsOfTexts.get(span);

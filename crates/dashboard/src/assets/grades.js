@@ -23,41 +23,104 @@ function pointsText(points) {
 }
 
 /**
- * A remark or a note, which stays English.
- * @param {HTMLFormElement} form
- * @param {string} text
+ * @param {ApiObject} handIn
+ * @param {number | null} maximum
+ * @param {Record<string, string>} labels
  */
-function inWordsOfForm(form, text) {
-  return withFileNames(form, withLabelsForFlags(form, text));
+function gradeBadge({ grade, solved, kept }, maximum, labels) {
+  const badge = (/** @type {string} */ kind, /** @type {string} */ text) =>
+    make("span", { class: "badge", "data-grade": kind }, text);
+  if (grade === 0) return badge("zero", "0");
+  if (grade !== null) return badge(grade < (maximum ?? 0) ? "partial" : "full", pointsText(grade));
+  if (solved !== null) return solved ? badge("full", labels.solved) : badge("zero", labels.unsolved);
+  return kept ? badge("kept", labels.kept) : badge("missing", labels.none);
 }
 
 /**
- * @param {ApiObject} handIn
+ * Fills the table. A column that would be the same in every row is shown only once, above it.
+ * @param {HTMLFormElement} form
+ * @param {ApiObject} report
  * @param {Record<string, string>} labels
+ * @param {(text: string) => string} translated
  */
-function gradeText({ grade, solved, kept }, labels) {
-  if (grade !== null) return pointsText(grade);
-  if (solved !== null) return solved ? labels.solved : labels.unsolved;
-  return kept ? labels.kept : labels.none;
+function showHandIns(form, { hand_ins, statistics }, labels, translated) {
+  const [table] = all(main, "table", "#grades-table");
+  const allNeedTeacher = hand_ins.length > 1 && hand_ins.every((/** @type {ApiObject} */ one) => one.needs_teacher);
+  for (const one of hand_ins) {
+    const remarks = one.remarks.map(translated).join(" · ");
+    const details = [pointsText(one.replaces), translated(one.status ?? ""), one.can_be_changed ?? "", remarks];
+    const flag = one.needs_teacher && !allNeedTeacher ? [" ", make("span", { class: "badge warn" }, labels.check)] : [];
+    const cells = [
+      make("td", {}, studentLink(form, one.student, one.submission_id), ...flag),
+      make("td", {}, gradeBadge(one, statistics.maximum, labels)),
+      ...details.map((text) => make("td", { class: "wide", translate: "no" }, text)),
+    ];
+    table.tBodies[0].append(make("tr", {}, ...cells));
+  }
+  for (const heading of all(table, "th").slice(2)) {
+    const cells = all(table, "td", `:nth-child(${heading.cellIndex + 1})`);
+    const text = cells[0]?.textContent;
+    if (cells.some((cell) => cell.textContent !== text) || (text && cells.length === 1)) continue;
+    const title = make("b", {}, fill(labels.shared, heading.textContent));
+    if (text) table.parentElement?.before(make("p", {}, title, " ", make("span", { translate: "no" }, text)));
+    for (const cell of [heading, ...cells]) cell.remove();
+  }
+}
+
+/**
+ * A link that opens in a new tab, which keeps the report open.
+ * @param {HTMLFormElement} form
+ * @param {string} path Below `problems/`.
+ * @param {(Node | string)[]} content
+ */
+function problemLink(form, path, ...content) {
+  const url = new URL(form.dataset.problems ?? "", location.href);
+  url.pathname += path;
+  return make("a", { href: url.href, target: "_blank" }, ...content);
 }
 
 /**
  * @param {HTMLFormElement} form
- * @param {ApiObject} handIn
+ * @param {ApiObject} problem
+ * @param {ApiObject} testCase
  * @param {Record<string, string>} labels
  */
-function handInRow(form, handIn, labels) {
-  const remark = handIn.remark ? [make("span", { lang: "en" }, inWordsOfForm(form, handIn.remark))] : [];
-  return make(
-    "tr",
-    {},
-    make("td", {}, studentLink(form, handIn.student, handIn.submission_id)),
-    make("td", {}, make("span", { class: handIn.needs_teacher ? "badge warn" : "badge" }, gradeText(handIn, labels))),
-    make("td", { "data-if": "replaces" }, pointsText(handIn.replaces)),
-    make("td", { "data-if": "status", translate: "no" }, handIn.status ?? ""),
-    make("td", { "data-if": "locks", translate: "no" }, handIn.can_be_changed ?? ""),
-    make("td", { class: "wide" }, ...remark),
+function caseLink(form, problem, { number, name }, labels) {
+  const named = name === String(number) ? [] : [" (", make("bdi", { translate: "no" }, name), ")"];
+  return problemLink(form, `${problem.version_id}/cases/${number}`, `${labels.case} ${number}`, ...named);
+}
+
+/**
+ * The input and the expected output of a doubted case, next to what was printed.
+ * @param {HTMLElement} link
+ * @param {ApiObject} doubted
+ * @param {Record<string, string>} labels
+ */
+function doubtedCase(link, { case: { input, answer }, model, printed }, labels) {
+  const pane = (/** @type {string} */ title, /** @type {ApiObject} */ { text, truncated }, note = "") => {
+    const notes = [note, truncated && labels.truncated].filter(Boolean).join(" · ");
+    const content = text ? make("pre", { class: "code", translate: "no" }, text) : make("i", {}, labels.empty);
+    const box = make("div", { class: "scroll capped" }, content);
+    return make("div", {}, make("h5", {}, title), box, make("small", { translate: "no" }, notes));
+  };
+  const panes = [pane(labels.input, input), pane(labels.expected, answer)];
+  if (printed) {
+    const source = model ?? fill(labels.printedBy, `${printed.count} / ${printed.total}`);
+    panes.push(pane(model ? labels.modelOutput : labels.commonOutput, printed.output, source));
+  }
+  const whole = make(
+    "div",
+    { class: "explanation" },
+    make("h4", {}, link),
+    make("div", { class: "excerpts" }, ...panes),
   );
+  // In a single short line, the difference is plain to see.
+  if (printed?.difference && !/^.{0,30}\n?$/.test(answer.text)) {
+    const { line, expected, received } = printed.difference;
+    const sides = [pane(labels.expected, { text: expected }), pane(labels.received, { text: received })];
+    whole.append(make("p", {}, fill(labels.difference, line)), make("div", { class: "excerpts" }, ...sides));
+  }
+  return whole;
 }
 
 /**
@@ -66,8 +129,6 @@ function handInRow(form, handIn, labels) {
  * @param {ApiObject} report
  */
 function removeUnneeded(place, report) {
-  /** @type {ApiObject[]} */
-  const handIns = report.hand_ins;
   /** @type {Record<string, boolean>} */
   const has = {
     [report.platform]: true,
@@ -85,9 +146,6 @@ function removeUnneeded(place, report) {
     notes: report.notes.length > 0,
     absent: report.without_hand_in.length > 0,
     others: report.other_submissions.length > 0,
-    replaces: handIns.some((one) => one.replaces !== null),
-    status: handIns.some((one) => one.status),
-    locks: handIns.some((one) => one.can_be_changed),
   };
   for (const element of place.querySelectorAll("[data-if]")) {
     const needs = element.getAttribute("data-if")?.split(" ") ?? [];
@@ -109,22 +167,28 @@ function fillList(id, values, show) {
  * @param {ApiObject} report
  * @param {Record<string, string>} labels
  */
-function showProblem(form, { problem, problem_warnings }, labels) {
-  const url = new URL(form.dataset.problems ?? "", location.href);
-  url.pathname += problem.version_id ?? "";
+function showProblem(form, { problem, problem_warnings, doubted_cases }, labels) {
   const title = problem.name ? `${problem.name} (${problem.problem_id})` : problem.problem_id;
-  const link = make("a", { href: url.href, target: "_blank" }, make("bdi", { translate: "no" }, title));
+  const link = problemLink(form, problem.version_id ?? "", make("bdi", { translate: "no" }, title));
   const version = problem.version === null ? "" : ` · ${labels.version} ${problem.version}`;
   document.getElementById("grades-problem")?.append(link, version);
   fillList("grades-problem-warnings", problem_warnings, ({ text, details }) => {
     const printed = details ? [make("pre", { class: "code", lang: "en" }, details)] : [];
     return make("div", {}, apiText(text, form), ...printed);
   });
+  for (const one of doubted_cases) {
+    document
+      .getElementById("grades-doubted")
+      ?.append(doubtedCase(caseLink(form, problem, one.case, labels), one, labels));
+  }
   all(main, "input", "#correction-problem")[0].value = problem.problem_id;
 }
 
-/** @param {ApiObject} statistics */
-function showStatistics({ graded, solved, maximum, mean, histogram, failed_cases }) {
+/**
+ * @param {ApiObject} statistics
+ * @param {(testCase: ApiObject) => Node} linkTo
+ */
+function showStatistics({ graded, solved, maximum, mean, histogram, failed_cases }, linkTo) {
   setText("grades-maximum", pointsText(maximum));
   setText("grades-mean", pointsText(mean));
   setText("grades-solved", `${solved} / ${graded}`);
@@ -135,9 +199,8 @@ function showStatistics({ graded, solved, maximum, mean, histogram, failed_cases
     const range = make("td", {}, `${pointsText(from)} – ${to === maximum ? "" : "<"}${pointsText(to)}`);
     document.getElementById("grades-histogram")?.append(make("tr", {}, range, make("td", {}, bar, String(count))));
   }
-  for (const { number, name, failed, ran } of failed_cases) {
-    const named = name === String(number) ? [] : [" ", make("bdi", { class: "quiet", translate: "no" }, name)];
-    const cells = [make("td", {}, String(number), ...named), make("td", { class: "number" }, `${failed} / ${ran}`)];
+  for (const one of failed_cases) {
+    const cells = [make("td", {}, linkTo(one)), make("td", { class: "number" }, `${one.failed} / ${one.ran}`)];
     document.getElementById("grades-cases")?.append(make("tr", {}, ...cells));
   }
 }
@@ -154,10 +217,20 @@ function hasUnsavedReport() {
  * @param {Record<string, string>} labels
  */
 async function showGrades(form, report, scope, labels) {
-  const [place] = all(main, "div", "#grades");
-  place.replaceChildren(all(main, "template", "#grades-template")[0].content.cloneNode(true));
   /** @type {ApiObject[]} */
   const handIns = report.hand_ins;
+  // During a rolling update, the report may come from an older replica.
+  for (const one of handIns) one.remarks ??= one.remark ? [one.remark] : [];
+  report.doubted_cases ??= [];
+  // Unlike other messages, these quote the students' programs, in which no word means a field of the form.
+  const texts = await translationsOf([
+    ...handIns.flatMap((one) => [...one.remarks, one.status ?? ""]),
+    ...report.notes,
+  ]);
+  const translated = (/** @type {string} */ text) =>
+    withFileNames(form, withLabelsForFlags(form, texts.get(text) ?? text));
+  const [place] = all(main, "div", "#grades");
+  place.replaceChildren(all(main, "template", "#grades-template")[0].content.cloneNode(true));
   const platform = all(form, "option").find((option) => option.value === report.platform)?.text;
   const toCheck = handIns.filter((one) => one.needs_teacher).length;
   setText(
@@ -166,11 +239,11 @@ async function showGrades(form, report, scope, labels) {
   );
   setText("grades-unchecked-drivers", fill(labels.uncheckedDrivers, report.unchecked.drivers.join(", ")));
   setText("grades-column", fill(labels.column, report.column));
-  document.getElementById("grades-rows")?.append(...handIns.map((one) => handInRow(form, one, labels)));
+  showHandIns(form, report, labels, translated);
   showProblem(form, report, labels);
-  showStatistics(report.statistics);
+  showStatistics(report.statistics, (one) => caseLink(form, report.problem, one, labels));
   fillList("grades-warnings", report.warnings.slice(report.problem_warnings.length), (text) => apiText(text, form));
-  fillList("grades-notes", report.notes, (text) => inWordsOfForm(form, text));
+  fillList("grades-notes", report.notes, translated);
   fillList("grades-absent", report.without_hand_in, String);
   fillList("grades-others", report.other_submissions, (one) => studentLink(form, one.user_id, one.id));
 

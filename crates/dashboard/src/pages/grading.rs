@@ -6,7 +6,7 @@ use judge_relay_operations::problems::report;
 use judge_relay_store::reports::names::NameKind;
 use judge_relay_store::reports::search::choices::{self, Scopes};
 use maud::{Markup, html};
-use serde_json::json;
+use serde_json::Value;
 
 use super::grading_report;
 use crate::context::PageContext;
@@ -115,29 +115,41 @@ fn flag(name: &str) -> String {
 }
 
 fn script_labels(context: &PageContext) -> String {
-    let labels = json!({
-        "sending": context.label(L::GradingSends),
-        "judging": context.label(L::GradingJudges),
-        "waiting": context.label(L::GradingWaits),
-        "verifying": context.label(L::GradingVerifies),
-        "uncheckedDrivers": context.label(L::UncheckedDrivers),
-        "queued": context.label(L::GradingIsQueued),
-        "resuming": context.label(L::GradingResumes),
-        "unfinished": context.label(L::GradingIsUnfinished),
-        "cutOff": context.label(L::GradingWasCutOff),
-        "tooLarge": context.label(L::GradingIsTooLarge),
-        "fileChanged": context.label(L::GradingFileChanged),
-        "handIns": context.label(L::HandInCount),
-        "needTeacher": context.label(L::HandInsToCheck),
-        "version": context.label(L::Version),
-        "losing": context.label(L::ReportWillBeLost),
-        "losingHelp": context.label(L::ReportWillBeLostHelp),
-        "grade": context.label(L::GradeHandIns),
-        "column": context.label(L::GradesAreInColumn),
-        "solved": context.label(L::GradeSolved),
-        "unsolved": context.label(L::GradeUnsolved),
-        "kept": context.label(L::GradeKept),
-        "none": context.label(L::NoGrade),
-    });
-    labels.to_string()
+    let labels = [
+        ("sending", L::GradingSends),
+        ("judging", L::GradingJudges),
+        ("waiting", L::GradingWaits),
+        ("verifying", L::GradingVerifies),
+        ("uncheckedDrivers", L::UncheckedDrivers),
+        ("queued", L::GradingIsQueued),
+        ("resuming", L::GradingResumes),
+        ("unfinished", L::GradingIsUnfinished),
+        ("cutOff", L::GradingWasCutOff),
+        ("tooLarge", L::GradingIsTooLarge),
+        ("fileChanged", L::GradingFileChanged),
+        ("handIns", L::HandInCount),
+        ("needTeacher", L::HandInsToCheck),
+        ("version", L::Version),
+        ("losing", L::ReportWillBeLost),
+        ("losingHelp", L::ReportWillBeLostHelp),
+        ("grade", L::GradeHandIns),
+        ("column", L::GradesAreInColumn),
+        ("solved", L::GradeSolved),
+        ("unsolved", L::GradeUnsolved),
+        ("kept", L::GradeKept),
+        ("none", L::NoGrade),
+        ("check", L::GradeNeedsCheck),
+        ("shared", L::SameForAllHandIns),
+        ("case", L::ProblemCase),
+        ("input", L::ExcerptOfInput),
+        ("expected", L::ExpectedOutput),
+        ("received", L::ExcerptOfReceived),
+        ("modelOutput", L::OutputOfModel),
+        ("commonOutput", L::MostCommonOutput),
+        ("printedBy", L::PrintedByStudents),
+        ("difference", L::FirstDifferenceIn),
+        ("truncated", L::OnlyItsBeginning),
+        ("empty", L::ExcerptIsEmpty),
+    ];
+    Value::from_iter(labels.map(|(name, label)| (name, context.label(label)))).to_string()
 }

@@ -16,6 +16,8 @@ fn summary(context: &PageContext) -> Markup {
         div.stack.grades-alarm data-if="faulty" {
             h3 { (context.label(L::CheckTheProblem)) }
             ul #grades-problem-warnings {}
+            div.stack #grades-doubted {}
+            p { (context.label(L::HowToCorrect)) }
             (problem_form::correction(context))
         }
         div.stack.grades-alarm data-if="outdated" {
@@ -80,13 +82,13 @@ fn downloads(context: &PageContext) -> Markup {
 }
 
 fn hand_ins(context: &PageContext) -> Markup {
-    html! { section.sheet.bare { div.scroll { table.cards {
+    html! { section.sheet.bare { div.scroll { table.cards #grades-table {
         thead { tr {
             th { (context.label(L::Student)) }
             th { (context.label(L::Grade)) }
-            th data-if="replaces" { (context.label(L::ReplacedGrade)) }
-            th data-if="status" { (context.label(L::StatusOnPlatform)) }
-            th data-if="locks" { (context.label(L::GradeCanBeChanged)) }
+            th { (context.label(L::ReplacedGrade)) }
+            th { (context.label(L::StatusOnPlatform)) }
+            th { (context.label(L::GradeCanBeChanged)) }
             th { (context.label(L::Remark)) }
         } }
         tbody #grades-rows {}
@@ -95,7 +97,7 @@ fn hand_ins(context: &PageContext) -> Markup {
 
 fn remainder(context: &PageContext) -> Markup {
     html! {
-        section.sheet data-if="notes" { h2 { (context.label(L::GradingNotes)) } ul #grades-notes lang="en" {} }
+        section.sheet data-if="notes" { h2 { (context.label(L::GradingNotes)) } ul #grades-notes translate="no" {} }
         section.sheet data-if="absent" { h2 { (context.label(L::WithoutHandIn)) } ul #grades-absent translate="no" {} }
         section.sheet data-if="others" {
             h2 { (context.label(L::OtherSubmissions)) }

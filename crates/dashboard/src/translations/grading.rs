@@ -1,96 +1,107 @@
-//! Labels of the page Grading.
+//! Labels of the Grading page.
 
 labels! {
     Grading "Grading" "作业评分"
     GradingHelp
-        "Grade a download from Moodle, Canvas or Blackboard. The same files again are not judged twice."
+        "Grade the hand-ins that you've downloaded from Moodle, Canvas or Blackboard. If you grade the same files \
+         again, nothing is judged twice."
         "为从 Moodle、Canvas 或 Blackboard 下载的作业评分。\
          再次发送相同的文件不会重复评测。"
     GradingNeedsProblem "Upload your exercise as a problem first." "请先将练习作为题目上传。"
-    GradingCourseHint "A name of your choice, such as cs1" "自选名称，例如 cs1"
+    GradingCourseHint "Any name, such as cs1" "自选名称，例如 cs1"
     HandIns "Hand-ins" "学生作业"
     HandInsHelp
-        "Choose or drop the zip with all of them, as your platform gives it."
+        "Choose or drop the zip that contains all your students' work, just as you downloaded it."
         "选择或拖入平台提供的包含全部作业的压缩包。"
     Gradebook "Gradebook" "成绩册"
     GradebookHelp
-        "Optional: Moodle's grading worksheet, or the export of Canvas's gradebook."
+        "Optional: the grading worksheet from Moodle or the gradebook export from Canvas."
         "可选：Moodle 的评分工作表，或 Canvas 导出的成绩册。"
     ScaleGrades "Scale to the assignment's maximum" "按作业满分换算"
-    KeepGrades "Keep the grades that the gradebook has" "保留成绩册中已有的成绩"
-    WriteZeros "Give zeros even if the problem may be at fault" "即使题目可能有误也给出 0 分"
+    KeepGrades "Keep existing grades in the gradebook" "保留成绩册中已有的成绩"
+    WriteZeros "Give zeros even if the problem may contain a mistake" "即使题目可能有误也给出 0 分"
     FilePattern "File pattern" "文件匹配模式"
     FilePatternHelp
-        "Optional: chooses each student's main file. For example, in Moodle:"
-        "可选：指定每位学生的主文件。以 Moodle 为例："
-    GradeColumn "Column of the grades" "成绩所在列"
+        "A regular expression that selects each student's main file. For example, for Moodle:"
+        "用于指定每位学生主文件的正则表达式。以 Moodle 为例："
+    GradeColumn "Gradebook column" "成绩所在列"
     GradeColumnHelp
-        "Optional: for Canvas, the assignment's title, unless it is the problem's id."
+        "For Canvas, enter the assignment's title if it differs from the problem's ID."
         "可选：Canvas 中的作业标题；与题目 ID 相同时可留空。"
     GradingMoreOptions "Advanced options: file pattern, language and more" "高级选项：文件匹配模式、语言等"
     Platform "Platform" "平台"
-    RecognisePlatform "Recognise it" "自动识别"
-    GradingLanguageHelp "By default, a file's extension tells it." "默认由文件扩展名决定。"
-    GradingLanguageOptions "Options of the language" "语言选项"
+    RecognisePlatform "Detect automatically" "自动识别"
+    GradingLanguageHelp "By default, it's detected from the file extension." "默认由文件扩展名决定。"
+    GradingLanguageOptions "Language options" "语言选项"
     GradeHandIns "Grade the hand-ins" "为作业评分"
     GradingSends "Sending and reading the files…" "正在发送并读取文件…"
     GradingJudges "Hand-ins judged: {}. Keep this page open." "已评测的作业：{}。请保持本页面打开。"
     GradingWaits
-        "A verdict takes long. The page Overview shows whether judging is held up."
+        "Judging is taking longer than usual. The Overview page shows whether something is holding it up."
         "评测结果迟迟未出。总览页面会显示评测是否受阻。"
     GradingVerifies "Waiting up to a minute for the problem's verification." "正在等待题目验证，最多一分钟。"
     GradingIsQueued
-        "Other gradings are running. Yours begins as soon as one has ended; keep this page open."
+        "Other gradings are running. Yours will start as soon as one of them finishes, so keep this page open."
         "其他评分正在进行。其中一个结束后即开始您的评分；请保持本页面打开。"
     GradingResumes "The grading was interrupted. Continuing…" "评分被中断，正在继续…"
     GradingIsUnfinished
-        "The grading is unfinished. Press the button again to continue it."
+        "The grading didn't finish. Click the button again to continue."
         "评分尚未完成。再次点击按钮即可继续。"
     GradingWasCutOff
-        "The connection keeps ending early. Probably a proxy's timeout is too short, or the service is down. Tell its \
-         operator."
+        "The connection keeps dropping. Either a proxy's timeout is too short or the service is down. Contact the \
+         person who runs the service."
         "连接多次提前中断。可能是代理的超时时间过短，或服务已停止。请告知运维人员。"
     GradingIsTooLarge
-        "A proxy refuses files of this size. Ask the service's operator to raise its limit."
+        "A proxy rejected the files because of their size. Ask the person who runs the service to raise its limit."
         "代理拒绝了这么大的文件。请运维人员提高其上限。"
     GradingFileChanged "The file {} has changed or moved. Choose it again." "文件 {} 已更改或移动，请重新选择。"
-    HandInCount "Hand-ins: {}" "作业：{} 份"
-    HandInsToCheck "Missing or doubtful grades: {}" "缺少成绩或成绩存疑：{} 份"
+    HandInCount "1 hand-in|{} hand-ins" "作业：{} 份"
+    HandInsToCheck "1 needs your attention|{} need your attention" "缺少成绩或成绩存疑：{} 份"
     ReportWillBeLost "Replace the report?" "替换当前报告？"
     ReportWillBeLostHelp
-        "You have not downloaded both of its files. To see it again, send the same files."
+        "You haven't downloaded both the grades and the feedback yet. To get this report back, grade the same files \
+         again."
         "您尚未下载它的两个文件。如需再次查看，请重新发送相同的文件。"
     CheckTheProblem "Check the problem before you use these grades" "使用这些成绩之前，请先检查题目"
     UncheckedOutputs
-        "Nothing has checked the expected outputs, because the problem has no model solution that can be run. Add one \
-         in this folder:"
+        "The expected outputs haven't been checked, because the problem doesn't have a model solution that can be \
+         run. You can add one in this folder:"
         "题目没有可运行的标准解答，因此期望输出未经检查。请在此文件夹中添加一份："
-    UncheckedDrivers "No model solution has checked the driver for: {}." "以下语言的驱动程序未经标准解答检查：{}。"
-    CorrectedProblem "The corrected problem, as a zip" "修正后的题目压缩包"
+    UncheckedDrivers
+        "No model solution has checked the driver for these languages: {}."
+        "以下语言的驱动程序未经标准解答检查：{}。"
+    ExpectedOutput "Expected output" "期望输出"
+    OutputOfModel "Model solution's output" "标准解答的输出"
+    MostCommonOutput "Most common output" "最常见的输出"
+    PrintedByStudents "{} students" "{} 名学生"
+    HowToCorrect
+        "If you find a mistake, fix it in the problem's files, zip them again and upload the zip here."
+        "如发现错误，请修改题目文件，重新压缩后在此上传。"
+    CorrectedProblem "Corrected problem (zip)" "修正后的题目压缩包"
     UploadCorrection "Upload the correction" "上传修正后的题目"
     GradesAreOutdated
-        "Some verdicts are from an older version of the problem, and give no grade. A rejudge replaces this problem's \
-         verdicts in this course, except those that you have kept in a comparison."
+        "Some hand-ins were judged with an older version of the problem, so they don't have a grade yet. Rejudging \
+         replaces this problem's verdicts in this course, except for any that you chose to keep in a comparison."
         "部分评测结果来自题目的旧版本，不能给出成绩。\
          重判会替换本课程中这道题的评测结果，但您在对比中保留的结果除外。"
     RejudgeAndGrade "Rejudge and grade again" "重判并重新评分"
     OpenRejudge "Compare first, in a new tab" "先在新标签页中对比"
-    GradesOfClass "Grades of the class" "全班成绩"
+    GradesOfClass "Class results" "全班成绩"
     GradeMaximum "Maximum" "满分"
     GradeMean "Mean" "平均分"
     GradesSolved "Fully solved" "完全通过"
     Students "Students" "学生人数"
-    FailedHandIns "Students who fail it" "未通过的学生"
+    FailedHandIns "Failed by" "未通过的学生"
     CaseNumbersHelp
-        "The students' feedback names a secret case only by its number."
+        "In the students' feedback, secret cases are identified only by number."
         "学生的反馈中，保密测试点只显示编号。"
     DownloadGrades "Download the grades" "下载成绩"
     DownloadFeedback "Download the feedback" "下载反馈"
-    GradesAreInColumn "The grades are in the column “{}”." "成绩位于“{}”列。"
+    GradesAreInColumn "The grades are in the “{}” column." "成绩位于“{}”列。"
     GradesToMoodle
-        "In Moodle, choose “Upload grading worksheet”. After any earlier upload, tick “Allow updating records that \
-         have been modified more recently”. That overwrites grades and comments entered since your download; if there \
-         are any, grade again with a fresh worksheet."
+        "In Moodle, choose “Upload grading worksheet”. If you've uploaded grades before, check “Allow updating \
+         records that have been modified more recently”. This overwrites any grades and comments entered since your \
+         download. To keep those, grade again with a fresh worksheet."
         "在 Moodle 中选择上传评分工作表（“Upload grading worksheet”）。\
          如果以前上传过，请勾选允许更新较新的记录（“Allow updating records that have been modified more recently”）。\
          这会覆盖下载之后录入的成绩和评语；如有此类改动，请用新下载的工作表重新评分。"
@@ -100,35 +111,38 @@ labels! {
         "在 Canvas 的成绩册中选择“导入”。\
          Canvas 会导入所有列，因此如有成绩变动，请重新导出后再评分。"
     GradesByHand
-        "Without a gradebook, this file is the table below. Enter its grades in your platform by hand."
+        "You didn't add a gradebook, so this file contains the table below. Enter the grades in your platform by \
+         hand."
         "未提供成绩册时，此文件就是下方的表格。请在平台中手动录入成绩。"
     FeedbackToMoodle
-        "After the grades, choose “Upload multiple feedback files in a zip” in Moodle."
+        "After uploading the grades, choose “Upload multiple feedback files in a zip” in Moodle."
         "上传成绩之后，在 Moodle 中选择以压缩包上传多个反馈文件（“Upload multiple feedback files in a zip”）。"
     FeedbackToCanvas
-        "In the menu of the assignment's column in Canvas, choose “Re-Upload Submissions”. Each student gets a comment \
-         with the feedback: a text under the name of the file that they handed in."
+        "In Canvas, open the menu of the assignment's column and choose “Re-Upload Submissions”. Each student gets a \
+         comment with their feedback attached, as a text file named after the file they handed in."
         "在 Canvas 中该作业所在列的菜单里选择重新上传提交（“Re-Upload Submissions”）。\
          每位学生会收到一条附有反馈的评论：反馈是文本，但沿用其所交文件的名称。"
     FeedbackToBlackboard
-        "Unpack it, and attach each student's file to the feedback on their attempt in Blackboard."
+        "Unzip it and attach each student's file to the feedback for their attempt in Blackboard."
         "解压后，在 Blackboard 中将每位学生的文件附加到其作业的反馈。"
     Student "Student" "学生"
     Grade "Grade" "成绩"
-    ReplacedGrade "Replaces" "原成绩"
+    ReplacedGrade "Previous grade" "原成绩"
     StatusOnPlatform "Status" "状态"
     GradeCanBeChanged "Can be changed" "可否更改"
-    Remark "Remark" "备注（英文）"
+    Remark "Remark" "备注"
     GradeSolved "Solved" "通过"
     GradeUnsolved "Not solved" "未通过"
     GradeKept "Kept" "已保留"
     NoGrade "No grade" "无成绩"
-    GradingNotes "Skipped files and doubts" "跳过的文件和疑点（英文）"
+    GradeNeedsCheck "Check" "待检查"
+    SameForAllHandIns "{} (same for everyone):" "{}（所有人相同）："
+    GradingNotes "Skipped files and things to check" "跳过的文件和疑点"
     WithoutHandIn "Students without a hand-in" "未交作业的学生"
-    OtherSubmissions "Submissions without a file in this download" "在本次下载中没有对应文件的提交"
+    OtherSubmissions "Submissions that aren't in this download" "在本次下载中没有对应文件的提交"
     OtherSubmissionsHelp
-        "They come from earlier gradings or from elsewhere. They count on the page Results, but not for the grades \
-         above. If one should not count, exclude it on its page."
+        "These come from earlier gradings or were submitted in another way. They count on the Results page, but not \
+         toward the grades above. If one shouldn't count, open it and exclude it."
         "它们来自以前的评分或其他来源，会计入成绩页面，但不影响上面的成绩。\
          如某个提交不应计入，请在其页面将其排除。"
 }

@@ -73,14 +73,14 @@ impl fmt::Display for Remark {
             Remark::Choice(text) | Remark::CompilerWarning(text) | Remark::Doubt(text) => f.write_str(text),
             Remark::KeptVerdict => f.write_str("you have kept this verdict from an older version of the problem"),
             Remark::Zero(cause) => write!(f, "{cause}"),
-            Remark::Loss(Loss { cause, cases }) => {
-                let noun = if cases.len() == 1 { "case" } else { "cases" };
-                write!(f, "fails {noun} {}: {cause}", list(cases.iter().map(ToString::to_string)))
-            }
+            Remark::Loss(Loss { cause, cases }) => match cases[..] {
+                [only] => write!(f, "fails case {only}: {cause}"),
+                _ => write!(f, "fails cases {}: {cause}", list(cases.iter().map(ToString::to_string))),
+            },
             Remark::SomePoints(None) => f.write_str("earns a part of the points"),
             Remark::SomePoints(Some(cause)) => write!(f, "earns a part of the points: {cause}"),
             Remark::Hint(hint) => write!(f, "hint: {hint}"),
-            Remark::OtherStart { name, cause } => write!(f, "{name}: {cause}"),
+            Remark::OtherStart { name, cause } => write!(f, "{name} fails too: {cause}"),
             Remark::Caveat(caveat) => write!(f, "{caveat}"),
         }
     }

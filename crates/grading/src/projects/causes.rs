@@ -175,16 +175,13 @@ fn kind_of_error(line: &str) -> String {
 
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (what, error) = match self {
-            Cause::DidNotCompile { error } => ("did not compile", error),
-            Cause::Crashed { error, is_in_every_case: true } => ("crashed in every case", error),
-            Cause::Crashed { error, is_in_every_case: false } => ("crashed", error),
-            Cause::PartlyRight => ("only partly right", &None),
-            Cause::Verdict(name) => return f.write_str(&name.replace('_', " ")),
-        };
-        match error {
-            Some(error) => write!(f, "{what}: {error}"),
-            None => f.write_str(what),
+        let quoted = |error: &Option<String>| error.as_ref().map(|error| format!(": {error}")).unwrap_or_default();
+        match self {
+            Cause::DidNotCompile { error } => write!(f, "did not compile{}", quoted(error)),
+            Cause::Crashed { error, is_in_every_case: true } => write!(f, "crashed in every case{}", quoted(error)),
+            Cause::Crashed { error, is_in_every_case: false } => write!(f, "crashed{}", quoted(error)),
+            Cause::PartlyRight => f.write_str("only partly right"),
+            Cause::Verdict(name) => f.write_str(&name.replace('_', " ")),
         }
     }
 }

@@ -102,9 +102,10 @@ pub fn find(project: &Project, best: &Graded, inventory: &Inventory, read: Read<
 }
 
 fn of_other_starts(project: &Project, chosen: &Start, best: &Graded) -> Vec<Doubt> {
-    let doubt = |holds: &dyn Fn(&Start) -> bool, says: &str, advice: &str| {
+    let doubt = |holds: &dyn Fn(&Start) -> bool, says: &dyn Fn(String) -> String| {
         let others = || project.starts.iter().filter(|start| holds(start));
-        let text = format!("{} {says} {}. {advice}", chosen.name, list(others().map(|start| start.name.clone())));
+        let text = says(list(others().map(|start| start.name.clone())));
+        let text = format!("{text}. Remove the files that should not count, or choose with --pattern");
         let files = Vec::from_iter(others().map(|start| start.file.clone()));
         (!files.is_empty()).then(|| Doubt::new(chosen, files, text, true))
     };
@@ -115,9 +116,10 @@ fn of_other_starts(project: &Project, chosen: &Start, best: &Graded) -> Vec<Doub
         None | Some(Progress::Refused(_)) => !start.rank.ignores_input || chosen.rank.ignores_input,
         Some(_) => start.best().is_some_and(|one| one.verdict.is_none()),
     };
-    let advice = "Remove the files that should not count, or choose with --pattern";
-    let better = doubt(&is_better, "seems to be the main file, but does worse than", advice);
-    better.into_iter().chain(doubt(&is_untried, "was judged, but the program may start at", advice)).collect()
+    let name = &chosen.name;
+    let better = doubt(&is_better, &|others| format!("{name} seems to be the main file, but does worse than {others}"));
+    let untried = doubt(&is_untried, &|others| format!("{name} was judged, but the program may start at {others}"));
+    better.into_iter().chain(untried).collect()
 }
 
 /// A compile error is the student's, unless a further source has what the first try has missed.

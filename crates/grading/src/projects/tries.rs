@@ -163,8 +163,10 @@ impl Project {
         by_start.sort_by_key(|(_, result)| result.rank());
         let (start, best) = by_start.pop()?;
         let others = self.starts.iter().filter(|other| other.file != start.file).map(|other| other.name.clone());
-        let others = Some(doubts::list(others)).filter(|names| !names.is_empty());
-        let others = others.map(|names| format!(", not {names}")).unwrap_or_default();
+        let choice = match doubts::list(others) {
+            others if others.is_empty() => format!("graded {}", start.name),
+            others => format!("graded {}, not {others}", start.name),
+        };
         let failure_of =
             |(other, result): &(&Start, &Graded)| Some((other.name.clone(), result.diagnosis.first_cause()?.clone()));
         let other_starts = by_start.iter().rev().filter_map(failure_of).take(OTHER_STARTS_MAX).collect();
@@ -173,7 +175,7 @@ impl Project {
             is_unchanged: self.results().all(|result| result.is_unchanged),
             // Any try may be the best once it is judged with the current version.
             withheld: self.results().filter(|result| !result.is_excluded).filter_map(|result| result.withheld).min(),
-            choice: self.is_choice_unclear.then(|| shortened(&format!("graded {}{others}", start.name))),
+            choice: self.is_choice_unclear.then(|| shortened(&choice)),
             diagnosis: Diagnosis { other_starts, ..best.diagnosis.clone() },
             ..best.clone()
         })

@@ -5,6 +5,7 @@
 //! whichever front end began it.
 
 mod display_names;
+mod doubted_cases;
 mod earlier;
 mod evidence;
 mod feedback;
@@ -35,6 +36,7 @@ use judge_relay_store::audit::{self, Action, DONE};
 use judge_relay_store::reports::result_table::sources;
 use serde_json::json;
 
+pub use self::doubted_cases::DoubtedCase;
 use self::inputs::Inputs;
 pub use self::limits::Limits;
 pub use self::mismatches::Mismatches;
@@ -88,7 +90,8 @@ pub async fn grade(
     }
     let graded = Vec::from_iter(judged.graded.iter().map(|one| one.id));
     again(async || sources::record_graded(session.pool, &graded).await).await?;
-    Ok(Some(Report::of(run, download, layout, gradebook, snapshot, namesakes)))
+    let report = Report::of(run, download, layout, gradebook, snapshot, namesakes);
+    Ok(Some(Report { doubted_cases: doubted_cases::read(session, &report).await?, ..report }))
 }
 
 /// The audit log gets its entry before the first submission, because a grading may be stopped at any time.

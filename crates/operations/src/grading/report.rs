@@ -21,6 +21,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use super::doubted_cases::DoubtedCase;
 use super::feedback::{Feedback, Writer};
 use super::inputs::points_of;
 use super::mismatches::Mismatches;
@@ -34,6 +35,7 @@ pub struct Report {
     pub problem: GradedProblem,
     /// The signs that the problem is at fault.
     pub warnings: Vec<Warning>,
+    pub doubted_cases: Vec<DoubtedCase>,
     pub unchecked: Unchecked,
     pub statistics: Statistics,
     pub download: Download,
@@ -123,6 +125,7 @@ impl Report {
                 version_id: version.map(|version| version.id),
             },
             warnings,
+            doubted_cases: Vec::new(),
             unchecked: evidence.unchecked(graded),
             statistics: Statistics::of(&grades, problem_points, graded, &evidence.case_names),
             hand_ins: outcomes.iter().map(Row::of).collect(),

@@ -102,6 +102,17 @@ pub(super) fn column(report: &Value, field: &str) -> Value {
     rows.iter().map(|row| row[field].clone()).collect()
 }
 
+/// For each case: its input, its answer, the model solution, the most common output, its count and the total.
+pub(super) fn doubted_cases(report: &Value) -> Value {
+    let text = |file: &Value| file["text"].as_str().map(|text| text.trim_end().to_owned());
+    let summary = |one: &Value| {
+        let (case, printed) = (&one["case"], &one["printed"]);
+        let output = text(&printed["output"]);
+        json!([text(&case["input"]), text(&case["answer"]), one["model"], output, printed["count"], printed["total"]])
+    };
+    report["doubted_cases"].as_array().unwrap().iter().map(summary).collect()
+}
+
 /// All that goes to the platform.
 pub(super) fn files_of(report: &Value) -> String {
     let mut file = tempfile::NamedTempFile::new().unwrap();
@@ -156,15 +167,20 @@ async fn a_changing_verdict_gives_no_grade(site: &TestApp<Processes>) {
 }
 
 async fn a_wrong_case_is_named(site: &TestApp<Processes>) {
-    let class = Class::new(site, &WRONG_CASE).await;
-    let report = class.grade(&download("a.py", &[TWICE; 9]), "").await;
+    let class = Class::new(site, &[("hidden.in", "400400"), ("hidden.out", "700700")]).await;
+    let programs = [&[PLUS_TWO][..], &[TWICE; 9]].concat();
+    let report = class.grade(&download("a.py", &programs[..9]), "").await;
     assert_eq!(json!([report["warnings"], report["unchecked"]["expected_outputs"]]), json!([[], true]));
-    let report = class.grade(&download("a.py", &[TWICE; 10]), "").await;
+    assert_eq!(report["doubted_cases"], json!([]));
+    let report = class.grade(&download("a.py", &programs), "").await;
     assert!(report["warnings"][0].as_str().unwrap().ends_with("no verified solution passes: 2 (hidden)"), "{report}");
     assert_eq!(column(&report, "grade"), json!(vec![5.0; 10]));
     assert_eq!(report["hand_ins"][0]["remark"], "fails case 2: wrong answer; case 2 may be wrong");
     assert_eq!(report["statistics"]["failed_cases"], json!([{"number": 2, "name": "hidden", "failed": 10, "ran": 10}]));
-    assert!(!files_of(&report).contains("hidden"));
+    assert_eq!(doubted_cases(&report), json!([["400400", "700700", null, "800800", 9, 10]]));
+    for secret in ["hidden", "400400", "700700", "800800"] {
+        assert!(!files_of(&report).contains(secret), "{secret}");
+    }
 }
 
 async fn a_hard_case_is_not_blamed(site: &TestApp<Processes>) {
@@ -174,6 +190,7 @@ async fn a_hard_case_is_not_blamed(site: &TestApp<Processes>) {
 
     let report = class.grade(&download("a.c", &["int main(void) { return 0; }"; 3]), "").await;
     assert!(report["warnings"][0].as_str().unwrap().starts_with("none of the 3"), "{report}");
+    assert_eq!(doubted_cases(&report), json!([["2", "4", null, "", 3, 3]]));
     assert_eq!(column(&report, "grade"), json!([0.0, 0.0, 0.0]));
 }
 

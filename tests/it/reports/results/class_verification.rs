@@ -5,7 +5,7 @@ use std::time::Duration;
 use judge_relay_operations::grading::{Limits, Progress, Warning};
 use serde_json::{Value, json};
 
-use super::class::{Class, MODEL, RIGHT_CASE, TWICE, WRONG_CASE, column, download};
+use super::class::{Class, MODEL, RIGHT_CASE, TWICE, WRONG_CASE, column, doubted_cases, download};
 use crate::harness::app::{Processes, TestApp};
 use crate::harness::cases::run_cases;
 use crate::harness::course::course_site;
@@ -46,16 +46,17 @@ async fn upload_icpc(site: &TestApp<Processes>, class: &Class<'_>, solutions: &[
 async fn each_version_is_verified_once(site: &TestApp<Processes>) {
     let class = Class::new(site, &[&WRONG_CASE[..], &MODEL].concat()).await;
     let download = download("a.py", &[TWICE]);
-    let assert_case_is_doubted = |report: Value| {
+    let assert_case_is_doubted = |answer: &str, report: Value| {
+        assert_eq!(doubted_cases(&report), json!([["3", answer, "accepted/model.py", "6", 1, 1]]));
         assert!(report["warnings"][0].to_string().contains("model.py fails: 2 (hidden)"), "{report}");
         assert_eq!(json!([column(&report, "grade"), column(&report, "needs_teacher")]), json!([[5.0], [true]]));
     };
-    assert_case_is_doubted(class.grade(&download, "").await);
-    assert_case_is_doubted(class.grade(&download, "").await);
+    assert_case_is_doubted("7", class.grade(&download, "").await);
+    assert_case_is_doubted("7", class.grade(&download, "").await);
     assert_eq!(verifications(site, &class.id).await.len(), 1);
 
     class.upload(&[WRONG_CASE[0], ("hidden.out", "8"), MODEL[0]]).await;
-    assert_case_is_doubted(class.grade(&download, "rejudge=true").await);
+    assert_case_is_doubted("8", class.grade(&download, "rejudge=true").await);
 
     class.upload(&[&RIGHT_CASE[..], &MODEL].concat()).await;
     site.print(&["problems", "verify", &class.id]);

@@ -8,7 +8,7 @@ use judge_relay_grading::grades::statistics::Statistics;
 use judge_relay_grading::grades::table::{Need, Row, Table};
 use judge_relay_grading::grades::warning::Warning;
 use judge_relay_operations::common::spreadsheet::{BYTE_ORDER_MARK, Dialect};
-use judge_relay_operations::grading::{GradedProblem, Report};
+use judge_relay_operations::grading::{DoubtedCase, GradedProblem, Report};
 use judge_relay_store::reports::result_table::CountedSubmission;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -26,6 +26,8 @@ pub struct GradingReport {
     problem: GradedProblem,
     /// The signs that the problem is at fault. They may name secret cases, and quote the driver.
     problem_warnings: Vec<ProblemWarning>,
+    /// Up to three of the cases that those warnings are about, even if they're secret.
+    doubted_cases: Vec<DoubtedCase>,
     unchecked: Unchecked,
     statistics: Statistics,
     /// moodle, canvas or blackboard.
@@ -88,6 +90,8 @@ pub struct GradedHandIn {
     can_be_changed: Option<String>,
     /// Why it has lost points or has no grade, and which file was graded.
     remark: Option<String>,
+    /// The parts of `remark`.
+    remarks: Vec<String>,
 }
 
 /// A submission that has no file in the download.
@@ -124,6 +128,7 @@ impl GradingReport {
             complete,
             problem: report.problem,
             problem_warnings: report.warnings.iter().map(ProblemWarning::of).collect(),
+            doubted_cases: report.doubted_cases,
             unchecked: report.unchecked,
             statistics: report.statistics,
             platform: report.layout.map(|layout| layout.platform.option()).unwrap_or_default(),
@@ -155,6 +160,7 @@ impl GradedHandIn {
     fn of(row: Row) -> GradedHandIn {
         GradedHandIn {
             remark: row.remark(),
+            remarks: row.remarks.iter().map(ToString::to_string).collect(),
             student: row.student,
             user_id: row.user_id,
             submission_id: row.submission_id,
