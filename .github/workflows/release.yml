@@ -1,4 +1,5 @@
-# A tag such as v1.2.3 makes a draft release with all packages and both images. Nothing is pushed to a registry.
+# A tag such as v1.2.3 makes a draft release with all packages and both images, for x86-64 and arm64.
+# Nothing is pushed to a registry.
 name: Release
 
 on:
@@ -26,7 +27,10 @@ jobs:
 
   packages:
     needs: version
-    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     # The oldest supported system, because the binary needs a C library as new as that of its build.
     container: debian:bookworm
@@ -40,12 +44,15 @@ jobs:
       - run: lintian --fail-on error release/*.deb
       - uses: actions/upload-artifact@v7
         with:
-          name: packages
+          name: packages-${{ runner.arch }}
           path: release
 
   installation:
     needs: packages
-    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
@@ -53,13 +60,16 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v8
         with:
-          name: packages
+          name: packages-${{ runner.arch }}
       - run: sudo apt-get update
       - run: sudo tests/debian-package ./judge-relay_*.deb
 
   images:
     needs: version
-    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
@@ -71,13 +81,16 @@ jobs:
           docker build --tag "judge-relay:$version" \
             --build-arg REVISION="$GITHUB_SHA" --build-arg SOURCE="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
           docker build --tag "judge-relay-sandbox:$version" deploy/go-judge
+          # go-judge's base image exists for both architectures. The x86-64 files don't have theirs in the name.
+          suffix=image
+          if [ "$RUNNER_ARCH" = ARM64 ]; then suffix=arm64-image; fi
           mkdir release
           for image in judge-relay judge-relay-sandbox; do
-            docker save "$image:$version" | gzip >"release/$image-$version-image.tar.gz"
+            docker save "$image:$version" | gzip >"release/$image-$version-$suffix.tar.gz"
           done
       - uses: actions/upload-artifact@v7
         with:
-          name: images
+          name: images-${{ runner.arch }}
           path: release
 
   clients:
