@@ -315,6 +315,13 @@ async fn the_eleventh_release_keeps_its_results() {
     assert_rejudges_several_files("format-11").await;
 }
 
+/// `format-12.sql.gz` is a dump of the same course, which version 0.11.0 wrote. It adds problems with a grader, nested
+/// groups, a manager and several passes.
+#[actix::test]
+async fn the_twelfth_release_keeps_its_results() {
+    assert_rejudges_several_files("format-12").await;
+}
+
 async fn assert_rejudges_several_files(fixture: &str) {
     let database = assert_keeps_moodle_results(fixture).await;
     let service = start_judging(database, "python").await;
