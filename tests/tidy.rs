@@ -198,6 +198,30 @@ struct ActorFile {
     text: String,
 }
 
+impl ActorFile {
+    /// The name that the file's header starts with.
+    fn name(&self) -> &str {
+        self.text.strip_prefix("//! ").and_then(|text| text.split_once(':')).map_or("", |(name, _)| name)
+    }
+}
+
+/// The page about the seven actors on a submission's path.
+const PATH_ACTORS: &str = "actors.md";
+/// The page about all other actors.
+const OTHER_ACTORS: &str = "docs/internals/other-actors.md";
+
+/// The text under an actor's heading, up to the next heading.
+fn actor_section<'a>(page: &'a str, actor: &str) -> Option<&'a str> {
+    let (_, rest) = page.split_once(&format!("\n### {actor}\n"))?;
+    rest.split("\n#").next()
+}
+
+/// The cells of a page's first table, row by row, without the header.
+fn first_table(page: &str) -> Vec<Vec<&str>> {
+    let lines = page.lines().skip_while(|line| !line.starts_with('|')).take_while(|line| line.starts_with('|'));
+    lines.skip(2).map(|line| line.trim_matches('|').split('|').map(str::trim).collect()).collect()
+}
+
 fn actor_files() -> Vec<ActorFile> {
     let of_api = sources("crates/api/src/shared").into_iter().filter(|(_, text)| text.contains("Policy::new("));
     let as_actor = |(path, text): (String, String)| {
@@ -211,33 +235,37 @@ fn actor_files() -> Vec<ActorFile> {
 }
 
 #[test]
-fn every_actor_says_what_happens_when_it_dies_and_has_its_place_in_the_book() {
-    let book = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("actors.md")).ok();
-    let headings: Vec<&str> = book.iter().flat_map(|book| book.lines()).filter(|line| line.starts_with('#')).collect();
+fn every_actor_has_a_complete_header() {
     let mut problems = Vec::new();
-    let mut actors = Vec::new();
-    for ActorFile { module, path, text } in actor_files() {
+    for actor in actor_files() {
+        let ActorFile { module, path, text } = &actor;
         let header: Vec<&str> = text.lines().take_while(|line| line.starts_with("//!")).collect();
         let missing = HEADER.iter().filter(|start| header.iter().filter(|line| line.starts_with(**start)).count() != 1);
         problems.extend(missing.map(|start| format!("{path} has no single line \"{start}…\"")));
-        let name = text.strip_prefix("//! ").and_then(|text| text.split_once(':')).map_or("", |(name, _)| name);
-        if name.to_lowercase() != module.replace('_', "") {
-            problems.push(format!("{path} begins with the name {name:?}"));
+        if actor.name().to_lowercase() != module.replace('_', "") {
+            problems.push(format!("{path} begins with the name {:?}", actor.name()));
         }
-        actors.push(name.to_owned());
     }
-    if book.is_some() {
-        let is_told = |actor: &&String| headings.iter().any(|heading| heading.contains(&***actor));
-        problems.extend(
-            actors.iter().filter(|actor| !is_told(actor)).map(|actor| format!("actors.md has no heading of {actor}")),
-        );
-        // A heading that is one word in camel case names an actor.
-        let words = headings.iter().map(|heading| heading.trim_start_matches(['#', ' ', '`']).trim_end_matches('`'));
-        let unknown = words.filter(|word| {
-            let capitals = word.chars().filter(|character| character.is_uppercase()).count();
-            word.chars().all(char::is_alphanumeric) && capitals > 1 && !actors.iter().any(|actor| actor == word)
-        });
-        problems.extend(unknown.map(|word| format!("actors.md tells of {word}, which has no file in src/actors")));
+    assert_none(&problems);
+}
+
+#[test]
+fn every_actor_has_one_section_in_the_manual() {
+    let pages = text_of(PATH_ACTORS) + &text_of(OTHER_ACTORS);
+    // A heading of one word names an actor.
+    let headings = pages.lines().filter_map(|line| line.strip_prefix("### "));
+    let sections: Vec<&str> = headings.filter(|heading| !heading.contains(' ')).collect();
+    let actors = actor_files();
+    let mut problems = Vec::new();
+    for name in actors.iter().map(ActorFile::name) {
+        if sections.iter().filter(|section| **section == name).count() != 1 {
+            problems.push(format!("{name} needs exactly one section, in {PATH_ACTORS} or {OTHER_ACTORS}"));
+        }
+    }
+    for section in sections {
+        if !actors.iter().any(|actor| actor.name() == section) {
+            problems.push(format!("the manual has a section on {section}, but there's no such actor"));
+        }
     }
     assert_none(&problems);
 }

@@ -1,10 +1,10 @@
-//! actors.md and the README against the jobs that the page Actors and `actors list` show.
+//! Checks that the manual describes each actor's job in the same words as the dashboard and `actors list`.
 
 use std::collections::BTreeSet;
 
 use judge_relay_operations::operator::actor_jobs::ActorJob;
 
-use super::{actor_files, assert_none, text_of};
+use super::{OTHER_ACTORS, PATH_ACTORS, actor_files, actor_section, assert_none, first_table, text_of};
 
 /// One line of text, without the targets of its links.
 fn plain(markdown: &str) -> String {
@@ -24,28 +24,39 @@ fn every_actor_of_the_service_has_a_job() {
 
 #[test]
 fn each_section_begins_with_the_job() {
-    let book = text_of("actors.md");
+    let pages = text_of(PATH_ACTORS) + &text_of(OTHER_ACTORS);
     let mut problems = Vec::new();
     for job in ActorJob::ALL {
         let actor = job.actor();
-        let (before, section) = book.split_once(&format!("\n### {actor}\n")).expect("a heading for each actor");
-        if !plain(section).starts_with(job.english()) {
-            problems.push(format!("actors.md: the section {actor} must begin with: {}", job.english()));
-        }
-        let subject = before.lines().rev().find_map(|line| line.strip_prefix("## ")).unwrap_or_default();
-        if !subject.replace(' ', "").eq_ignore_ascii_case(&format!("{:?}", job.subject())) {
-            problems.push(format!("actors.md has {actor} under {subject}, and the code under {:?}", job.subject()));
+        if !plain(actor_section(&pages, &actor).unwrap_or_default()).starts_with(job.english()) {
+            problems.push(format!("the manual's section on {actor} must begin with: {}", job.english()));
         }
     }
     assert_none(&problems);
 }
 
 #[test]
-fn the_first_table_has_the_core() {
-    let expected = ActorJob::CORE.map(|job| format!("| {} | {} |", job.actor(), job.english()));
-    for page in ["README.md", "actors.md"] {
-        let text = text_of(page);
-        let table = text.lines().skip_while(|line| !line.starts_with('|')).take_while(|line| line.starts_with('|'));
-        assert_eq!(table.skip(2).map(plain).collect::<Vec<_>>(), expected, "{page}");
+fn the_other_actors_are_listed_by_area_and_kind() {
+    let page = text_of(OTHER_ACTORS);
+    let table = first_table(&page);
+    let mut problems = Vec::new();
+    for job in ActorJob::ALL {
+        let actor = job.actor();
+        let Some(section) = actor_section(&page, &actor) else { continue };
+        let area = format!("{:?}", job.subject());
+        let row = table.iter().find(|row| row[0].replace(' ', "").eq_ignore_ascii_case(&area));
+        let (column, kind) = if section.contains("**Boundary:**") { (1, "owners") } else { (2, "background tasks") };
+        if !row.is_some_and(|row| row[column].contains(&format!("[{actor}]"))) {
+            problems.push(format!("{OTHER_ACTORS}: the table must list {actor} among the {kind} of {area}"));
+        }
     }
+    assert_none(&problems);
+}
+
+#[test]
+fn the_readme_lists_the_core() {
+    let expected = ActorJob::CORE.map(|job| format!("{} | {}", job.actor(), job.english()));
+    let readme = text_of("README.md");
+    let rows: Vec<String> = first_table(&readme).iter().map(|row| plain(&row.join(" | "))).collect();
+    assert_eq!(rows, expected);
 }

@@ -1,10 +1,11 @@
 //! StreamPublisher: appends leased rows to Redis and marks them as published. OutboxPoller chooses the rows.
 //!
-//! Boundary: the entry is in Redis, but the row is not yet marked.
+//! Boundary: the row was appended to Redis, but it isn't marked as published yet.
 //! Takes: a `PublishBatch` of leased rows.
 //! Leaves: stream entries, and `published_at` where the fence still matches.
 //! If it dies here: the leases expire, and the rows are appended again. The deduplication key suppresses the copies. If
 //! the key is lost, the unique index of live attempts still prevents a second attempt.
+//! Drill: `kill-points` at `appended`.
 //! Poison: a row that can never be published is quarantined. Only the later events of its submission wait for it.
 
 use std::sync::Arc;

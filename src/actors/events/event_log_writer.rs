@@ -1,6 +1,6 @@
 //! EventLogWriter: appends committed events to the event log. It does not use Redis.
 //!
-//! Boundary: an event is committed, but not yet in the log.
+//! Boundary: an event is committed, but it isn't in the log yet.
 //! Takes: the rows of `event_log_queue`.
 //! Leaves: their events in `event_log`, in the same durable transaction.
 //! If it dies here: the rows are still queued, and the next pass of any replica takes them.

@@ -1,7 +1,7 @@
 //! OwnEventForwarder: checks own events and queues them for the event log. It is apart from EventLogWriter, so that
 //! it cannot delay verdicts.
 //!
-//! Boundary: an own event is committed, but not yet queued.
+//! Boundary: a site's own event is committed, but it isn't queued yet.
 //! Takes: the pending rows of `own_events`, under one advisory lock.
 //! Leaves: them queued and marked as published, in one transaction.
 //! If it dies here: they are still pending, and the next pass of any replica takes them.

@@ -1,6 +1,6 @@
 //! OwnEventPublisher: copies own events from the event log to their Redis stream.
 //!
-//! Boundary: the append of own events may or may not have reached Redis.
+//! Boundary: a batch of a site's own events may or may not have reached Redis.
 //! Takes: the events after the cursor that Redis stores beside the stream.
 //! Leaves: their entries and the new cursor, in one script call.
 //! If it dies here: any replica continues from that cursor. If Redis loses entries, the cursor goes back with them.

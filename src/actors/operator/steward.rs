@@ -1,6 +1,6 @@
 //! Steward: executes operator commands on this process's actors, and publishes the actors' status.
 //!
-//! Boundary: a command is executed, but not yet acknowledged.
+//! Boundary: a command has been executed, but it isn't acknowledged yet.
 //! Takes: unacknowledged commands for this process.
 //! Leaves: the actor restarted or made to fail; the command acknowledged; the status of all actors in this process's row.
 //! If it dies here: the next pass acknowledges the commands that were executed, and executes the rest.

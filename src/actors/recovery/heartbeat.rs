@@ -1,7 +1,7 @@
 //! Heartbeat: records in PostgreSQL that this process is alive. It has a thread and a connection of its own, so that
 //! other work cannot delay it.
 //!
-//! Boundary: a replica that is only slow may be taken for dead.
+//! Boundary: a replica that's only slow may be mistaken for dead.
 //! Takes: a timer of two seconds.
 //! Leaves: a fresh `heartbeat_at` on this process's row.
 //! If it dies here: after six seconds others take this process's entries over; fences and the attempt index keep that harmless.

@@ -1,10 +1,11 @@
 //! PelReaper: takes over the stream entries whose reader died, and hands them to JudgeDispatcher or ResultApplier.
 //!
-//! Boundary: a replica has read an entry, and died before it acknowledged it.
+//! Boundary: a replica read a stream entry and died before acknowledging it.
 //! Takes: the pending entries of dead or deleted *consumers*, as Redis calls the readers. It takes an entry from a live
 //! consumer only if that consumer has held it for longer than any handling takes.
 //! Leaves: each entry handed over in a message of its own, or a dead letter and a parked submission.
 //! If it dies here: the entry is still pending, and the next pass of any replica finds it.
+//! Drill: `kill-points` at `recorded`.
 //! Poison: an entry whose readers keep dying parks its submission. If the submission no longer needs the entry, it is
 //! only acknowledged. A readable finish is never given up.
 

@@ -1,6 +1,6 @@
 //! ArchiveWriter: moves deleted history from `archive_queue` into files. Without an archive directory it does nothing.
 //!
-//! Boundary: the file is written, but its rows are still queued.
+//! Boundary: an archive file is written, but its rows are still queued.
 //! Takes: the oldest rows of `archive_queue`.
 //! Leaves: one verified file; then the rows deleted.
 //! If it dies here: the rows are written again, to a second file.

@@ -1,35 +1,35 @@
-//! The job of each actor of the service in one line, for the page Actors and `actors list`. A test holds actors.md to
-//! these lines and subjects.
+//! One line about the job of each of the service's actors, for the dashboard and `actors list`. A test checks that
+//! actors.md and docs/internals/other-actors.md use the same lines and subjects.
 
 use crate::common::phrase::texts;
 
 // The keys are the actors' names.
 texts! {
     ActorJob:
-    Intake "Owns a new submission, until it is committed with its outbox row."
+    Intake "Owns a new submission until it's committed with its outbox row."
     SharedReader "Reads submissions and their live status."
 
-    OutboxPoller "Owns the outbox in PostgreSQL: which rows are next, and their leases."
+    OutboxPoller "Owns the outbox in PostgreSQL: picks the next rows and leases them."
     StreamPublisher "Owns the step from the outbox into Redis Streams."
     JudgeDispatcher "Owns the step from the lanes' streams to the judge."
-    CallbackVerifier "Owns the judge's callback, until its result is stored."
-    ResultApplier "Owns the verdict, with its counters and its event."
-    ControllerMonitor "Probes the judge, polls its status, and records its state for all replicas."
+    CallbackVerifier "Owns the judge's callback until its result is stored."
+    ResultApplier "Owns the verdict, along with its counters and its event."
+    ControllerMonitor "Probes the judge, polls its status and records its state for all replicas."
 
     EventLogWriter "Gives each committed event its position in the event log."
-    OwnEventForwarder "Validates a site's own events, and queues them for the event log."
-    OwnEventPublisher "Copies own events from the event log to their Redis stream."
+    OwnEventForwarder "Validates a site's own events and queues them for the event log."
+    OwnEventPublisher "Copies a site's own events from the event log to their Redis stream."
     WebhookSender "Delivers the event log to the webhook endpoints."
 
     Heartbeat "Shows that this replica is alive."
-    PelReaper "Owns the stream entries that a dead replica has left unacknowledged."
-    Reconciler "Compares the open work in PostgreSQL with Redis and the judge, and queues again what they have lost."
-    LossDetector "Notices that PostgreSQL has lost commits."
+    PelReaper "Owns the stream entries that a dead replica left unacknowledged."
+    Reconciler "Compares the open work in PostgreSQL with Redis and the judge, and requeues whatever they've lost."
+    LossDetector "Notices when PostgreSQL has lost commits."
 
-    Steward "Executes operators' commands on this replica's actors, such as a restart."
+    Steward "Runs operators' commands, such as a restart, on this replica's actors."
     RejudgeRunner "Works through bulk rejudges and event replays."
     VerificationRunner "Verifies a problem by judging its model solutions."
-    HealthReporter "Tests whether PostgreSQL and Redis take writes, and turns a failure into a notice."
+    HealthReporter "Checks that PostgreSQL and Redis accept writes and raises a notice if they don't."
     CallbackProber "Tests whether `BASE_URL` leads to this service."
     GaugeCollector "Reads the sizes of the queues for the metrics."
     StorageMonitor "Measures replication slots, tables and the disk."

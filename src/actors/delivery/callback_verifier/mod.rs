@@ -1,11 +1,12 @@
 //! CallbackVerifier: verifies a callback, and stores it before it is answered. ResultApplier decides its effect on the
 //! submission.
 //!
-//! Boundary: an authentic callback has arrived, and is only in memory.
+//! Boundary: an authentic callback has arrived, but it's only in memory.
 //! Takes: every callback. `check` refuses a forged one, and sends an authentic one as `VerifyCallback`.
 //! Leaves: a finish that ResultApplier has applied. If that fails or takes too long, the finish is buffered in the
 //! `results` stream. The answer follows either.
 //! If it dies here: the judge gets no 2xx and retries within 70 seconds.
+//! Drill: `kill-points` at `verified`.
 //! Poison: an authentic but unreadable body is recorded as a system error of its attempt, and answered 2xx.
 
 mod check;

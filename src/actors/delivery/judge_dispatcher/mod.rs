@@ -1,10 +1,11 @@
 //! JudgeDispatcher: POSTs each requested judging to the judge, once unless the outcome is unknown. It applies no
 //! verdict.
 //!
-//! Boundary: the POST may or may not have reached the judge.
+//! Boundary: the job may or may not have reached the judge.
 //! Takes: entries of the lanes' streams, one permit each, and entries that the PelReaper took over.
 //! Leaves: the attempt row, the POST, its outcome on the row; then the entry is acked and deleted.
 //! If it dies here: the entry stays pending; its next reader closes an attempt that was being sent and sends a new one.
+//! Drill: `kill-points` at `begun` and `posted`.
 //! Poison: a request that a healthy judge rejects is parked with the answer; an entry that cannot be read is a dead
 //! letter.
 //!

@@ -1,9 +1,10 @@
 //! OutboxPoller: leases the outbox rows that are due, and hands them to StreamPublisher.
 //!
-//! Boundary: a row is leased, but not yet in Redis.
+//! Boundary: an outbox row is leased, but it isn't in Redis yet.
 //! Takes: due rows of `outbox_events`, in fair order, as many as `admission` allows.
 //! Leaves: the rows leased (owner, fence, deadline) and a `PublishBatch` on its way.
 //! If it dies here: the leases run out and the rows are claimed again under a higher fence.
+//! Drill: `kill-points` at `claimed`.
 //! Poison: none; the poller does not read payloads.
 
 mod admission;

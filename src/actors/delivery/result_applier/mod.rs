@@ -1,9 +1,10 @@
 //! ResultApplier: applies each verified finish exactly once. It parses no callback and answers none.
 //!
-//! Boundary: a verdict may be committed, although its finish is not yet confirmed.
+//! Boundary: the verdict may be committed, but the result hasn't been acknowledged.
 //! Takes: `ApplyResult` for each verified finish, and finishes buffered in the `results` stream.
 //! Leaves: one transaction per batch: inbox row, verdict, counters, the outbox event; then the answer, or the ack.
 //! If it dies here: the finish is sent or delivered again, and the inbox and the submission's state make it harmless.
+//! Drill: `kill-points` at `applying`, `applied` and `unspilled`.
 //! Poison: a batch that fails is applied one by one; a finish that PostgreSQL refuses because of its data becomes a
 //! dead letter.
 

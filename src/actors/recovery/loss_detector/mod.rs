@@ -1,6 +1,6 @@
 //! LossDetector: notices an outdated PostgreSQL server and a database that went back in time, and repairs what it can.
 //!
-//! Boundary: PostgreSQL no longer has what it committed.
+//! Boundary: PostgreSQL no longer has data that it committed.
 //! Takes: the copies of the watermark in Redis and in this process, and the finishes that this process has confirmed.
 //! Leaves: the next watermark and its copies; after a loss its time range, the missing submissions, and lost results due again.
 //! If it dies here: a copy is replaced only after its check, and every step of a repair can be repeated.

@@ -1,7 +1,7 @@
 //! Reconciler: compares the open work in PostgreSQL with the streams and the controller, and requeues what was lost. It
 //! neither POSTs nor appends.
 //!
-//! Boundary: open work is neither queued nor at the judge, and no error has said so.
+//! Boundary: open work is neither queued nor at the judge, and no error has reported it.
 //! Takes: missing streams, groups and entries, jobs that the controller has lost, and orphaned submissions.
 //! Leaves: the loss recorded, the stream created, new intents for unfinished work, and lost events due again with their ids.
 //! If it dies here: the next pass finds the same; every change is a compare-and-set.

@@ -1,11 +1,12 @@
 //! Intake: writes the new submissions that wait with one statement, because under load a statement and a commit for
 //! each would be most of their cost. It also reads the tokens, lanes and languages, and logs the API's refusals.
 //!
-//! Boundary: a submission may be committed, although its client has no response yet.
+//! Boundary: the submission may be committed, but the client hasn't received a response.
 //! Takes: requests, with equal rows for each tenant, and within a tenant for each user.
 //! Leaves: the items of each request committed together, and then its caller answered.
 //! If it dies here: the requests of its statements get 503, and their idempotency keys make a retry safe. It starts
 //! again with the same queue.
+//! Drill: `kill-points` at `submitted`.
 //! Poison: a statement that is refused or panics is divided, until only one request fails.
 
 mod pace;

@@ -1,6 +1,6 @@
 //! JobScheduler: holds the jobs, and runs their steps in the slots that `scheduling` gives them.
 //!
-//! Boundary: a job runs in a sandbox, which may die, hang, or run out of memory or disk.
+//! Boundary: a job is running in a sandbox, which may die, hang or run out of memory or disk space.
 //! Takes: `Submit` and `Withdraw` from the HTTP server; `Found`, `Checked` and `Tested` from SandboxMonitor.
 //! Leaves: each job's updates and its finish with CallbackSender.
 //! If it dies here: it keeps its jobs with their finished cases, and starts the interrupted steps again.
