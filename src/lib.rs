@@ -3,7 +3,7 @@
 //! Programs go to the judger (`judge-relay judger`, in `crates/judger`) or to heng-controller. Messages call either one
 //! *the judge*. Names in the code and the API say *controller*, because heng-controller came first.
 //!
-//! This crate has the actors and wires up the crates under `crates/`. CONTRIBUTING.md has a map of them.
+//! This crate contains the actors and wires up the other crates. See crates/README.md for a map.
 
 // The proof that the future of `serve` is `Send` nests about as deep as the default limit allows.
 #![recursion_limit = "256"]

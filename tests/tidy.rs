@@ -10,6 +10,8 @@ mod advice;
 mod alerts;
 #[path = "tidy/boundaries.rs"]
 mod boundaries;
+#[path = "tidy/crate_readmes.rs"]
+mod crate_readmes;
 #[path = "it/harness/generated.rs"]
 mod generated;
 #[path = "tidy/guarantees.rs"]

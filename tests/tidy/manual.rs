@@ -6,6 +6,7 @@ use std::path::Path;
 use judge_relay_config::known_variables;
 use judge_relay_operations::reports::status::NoticeCode;
 
+use super::crate_readmes::readmes;
 use super::pages::{pages, prose, quoted};
 use super::{PRODUCT, assert_none, files, sources, text_of};
 
@@ -104,25 +105,19 @@ fn the_index_and_the_book_list_every_page() {
     assert_none(&problems);
 }
 
-/// Whether the book gets this file through one of its symbolic links.
-fn is_in_book(file: &Path) -> bool {
-    let links = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/book")).expect("the folder").flatten();
-    let mut linked = links.filter_map(|link| link.path().canonicalize().ok());
-    file.canonicalize().is_ok_and(|file| file.is_file() && linked.any(|place| file.starts_with(place)))
-}
-
+/// A link may lead to any file in the repository. In the book, `scripts/book-links` turns links to sources into paths.
 #[test]
-fn links_work_in_the_book() {
+fn links_lead_to_files_and_headings() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut problems = Vec::new();
-    for (path, text) in pages() {
+    for (path, text) in pages().into_iter().chain(readmes()) {
         let links = prose(&text).flat_map(|line| line.split("](").skip(1)).filter_map(|rest| rest.split(')').next());
         for link in links.filter(|link| !link.starts_with("https://")) {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let target = if file.is_empty() { root.join(&path) } else { root.join(&path).with_file_name(file) };
             let has_anchor = || anchors(&text_of(&target.to_string_lossy())).any(|known| known == anchor);
-            if is_pointer(&target) || !(is_in_book(&target) && (anchor.is_empty() || has_anchor())) {
-                problems.push(format!("{path}: {link} is no file or heading of the book"));
+            if is_pointer(&target) || !(target.is_file() && (anchor.is_empty() || has_anchor())) {
+                problems.push(format!("{path}: {link} doesn't lead to a file or heading"));
             }
         }
     }
@@ -166,8 +161,11 @@ fn files_routes_and_variables_in_the_text_exist() {
     };
     assert!(!exists("src/nothing.rs") && !exists("JUDGE_RELAY_NOTHING=1") && !exists("PUT /v1/status"));
     let mut problems = Vec::new();
-    for (path, text) in pages() {
-        problems.extend(quoted(&text).filter(|code| !exists(code)).map(|code| format!("{path}: there is no {code}")));
+    for (path, text) in pages().into_iter().chain(readmes()) {
+        // A crate's README can also name a file by its path within the crate.
+        let is_in_crate = |code: &str| path.starts_with("crates/") && root.join(&path).with_file_name(code).exists();
+        let missing = quoted(&text).filter(|code| !exists(code) && !is_in_crate(code));
+        problems.extend(missing.map(|code| format!("{path}: there is no {code}")));
     }
     assert_none(&problems);
 }

@@ -7,8 +7,8 @@ const STORE: &str = "crates/store/src";
 
 /// The subjects, the highest first.
 fn subjects() -> Vec<String> {
-    let page = text_of("CONTRIBUTING.md");
-    let section = page.split("\n## ").find(|section| section.starts_with("The subjects\n")).expect("the section");
+    let page = text_of("crates/store/README.md");
+    let section = page.split("\n## ").find(|section| section.starts_with("Areas\n")).expect("the section");
     let names = section.lines().filter_map(|line| line.strip_prefix("| `")?.split('`').next());
     names.map(str::to_owned).collect()
 }
@@ -64,7 +64,7 @@ fn a_subject_uses_only_those_below_it() {
             continue;
         }
         let Some(rank) = subjects.iter().position(|subject| file.starts_with(&format!("{subject}/"))) else {
-            problems.push(format!("{path} is in no subject that CONTRIBUTING.md lists"));
+            problems.push(format!("{path} is in none of the areas that crates/store/README.md lists"));
             continue;
         };
         let lines: Vec<&str> = code(&text).map(|(_, line)| line).collect();

@@ -1,7 +1,4 @@
-//! The HTTP API under `/v1`, health checks and metrics.
-//!
-//! The callback endpoint is mounted separately. A handler's arguments declare its right (`call`) and its query
-//! (`query`). It calls an operation or reads the store, and responds. `admin/replays.rs` is a small example.
+//! The HTTP API under `/v1`, plus the health checks and metrics. See this crate's README.md.
 
 pub mod admin;
 pub mod auth;

@@ -1,4 +1,4 @@
-//! What every part of a process may use: clock, disk, DNS, environment, logs, metrics, fair queues, TLS and terminal text.
+//! Utilities that any part of a process can use. See this crate's README.md.
 
 pub mod clock;
 pub mod disk;

@@ -1,4 +1,4 @@
-//! The operator commands, one file each. These modules only parse arguments and format output.
+//! The operator commands. See this crate's README.md.
 
 #[macro_use]
 pub mod output;

@@ -1,6 +1,4 @@
-//! The configuration: environment variables only, every one listed in `variables.rs`, all problems reported at once.
-//!
-//! Relations between limits are checked here, each with its reason; nothing else reads the environment.
+//! The service's configuration, which comes from environment variables. See this crate's README.md.
 
 mod access;
 mod events;

@@ -1,6 +1,4 @@
-//! The only code that calls the controller: it signs requests and sends them. `protocol::controller` says what the answers mean.
-//!
-//! It never repeats a POST whose outcome is unknown, and it knows no table and no stream.
+//! The HTTP client for the judge. See this crate's README.md.
 
 mod endpoint;
 mod judgers;

@@ -1,10 +1,4 @@
-//! `/dashboard`: the web interface for operators.
-//!
-//! Pages use the same store calls and permissions as the API. Their actions call the API itself, which is mounted below
-//! them with cookie authentication, so each action exists once. All links are relative, so a proxy's path prefix needs
-//! no configuration.
-//!
-//! Only this file, `download` and `live` call `pages`. The other modules are the frame, on which the pages depend.
+//! The web interface for operators, served at `/dashboard`. See this crate's README.md.
 
 mod assets;
 mod chart;

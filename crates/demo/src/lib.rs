@@ -1,7 +1,4 @@
-//! The demo: a private installation, a simulated back end, a faulty controller, and a final reconciliation.
-//!
-//! It runs the real service and submits through its HTTP API. The store counts, and the report compares.
-//! [`real_programs`] is the demo with a real judger, in which the service crashes instead of the judge.
+//! `judge-relay demo`, which injects failures and checks every verdict. See this crate's README.md.
 
 mod client;
 mod crashes;

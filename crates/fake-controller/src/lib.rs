@@ -1,10 +1,4 @@
-//! A heng-controller that behaves as the real one does on the wire, its failures included: for tests, the demo and the
-//! benches. It judges nothing; verdicts come from a directive in the source (see `directive`) or are random.
-//!
-//! Not simulated: other endpoints than creating a job, `POST /judges/testurl`, `GET /`, `GET /judger/systemStatus` and
-//! `GET /key/allRoleType`; the time that judgers need to reconnect; jobs offered to dead judgers; compressed request
-//! bodies (415); https towards callbacks; charsets other than UTF-8. Syntax errors of a body are worded as JavaScript
-//! engines worded them for years, not as the newest one does.
+//! A fake judge that imitates heng-controller, including its failures. See this crate's README.md.
 
 mod acceptor;
 mod answer;

@@ -1,4 +1,4 @@
-//! The one HTTP client. It connects only to allowed addresses, and knows no redirects or proxies.
+//! The HTTP client that the service, the judger and the commands share. See this crate's README.md.
 
 mod connector;
 mod exchange;

@@ -1,6 +1,4 @@
-//! A drill against a running installation. It knows only the HTTP API, so it works with any judge and from any place.
-//!
-//! It submits a small load in a tenant of its own, fails each actor meanwhile, and then checks every submission and its events.
+//! A drill that tests a running installation through its HTTP API. See this crate's README.md.
 
 mod actors;
 mod client;

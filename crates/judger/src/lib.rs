@@ -1,10 +1,4 @@
-//! `judge-relay judger`: judges real programs in sandboxes, for the service.
-//!
-//! It stores nothing. After a restart it has a new start id, and the service sends its jobs again.
-//!
-//! A `job` arrives in `server`, directly or as a `heng_request`, and waits in `actors::job_scheduler` until `scheduling`
-//! gives it a slot. `judging` runs it in a `sandbox` with its `test_data`, and `actors::callback_sender` delivers the
-//! result.
+//! `judge-relay judger`, the judge that runs real programs in sandboxes. See this crate's README.md.
 
 mod actors;
 mod app;

@@ -1,6 +1,4 @@
-//! How a problem is judged and scored: pure functions and their types, shared by the service and the judger.
-//!
-//! There is no I/O, async, clock or randomness here, and nothing about how work is delivered.
+//! The rules for judging and scoring a problem, as pure functions. See this crate's README.md.
 
 pub mod coding_declaration;
 pub mod java_outline;

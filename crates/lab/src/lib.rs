@@ -1,5 +1,4 @@
-//! Drills and benchmarks, and the proxies and workloads that they share with the demo and the tests. The service and
-//! `up` use nothing from here, and the image leaves it out.
+//! The drills, the benchmarks and the model of the protocol. See this crate's README.md.
 
 pub mod bench;
 pub mod drill;

@@ -1,8 +1,4 @@
-//! What operators can do and see, whichever front end they use. The API, the command line and the dashboard parse their
-//! input, call this crate and print the result.
-//!
-//! The folders have the names of the store's subjects. [`common`] has what all of them use, and [`grading`]
-//! builds on several.
+//! Everything that operators can do and see, independent of the frontend. See this crate's README.md.
 
 pub mod common;
 pub mod cutover;

@@ -1,7 +1,4 @@
-//! Reads a problem from a folder or a zip: pairs of files, or a package of ICPC, Polygon, Hydro, CMS or the IOI.
-//!
-//! The result is a [`Definition`] and the files that it names. It depends only on the content, not on how that was packed.
-//! Everything here blocks. Test data is streamed, so memory is bounded.
+//! Reads a problem from a folder or a zip. See this crate's README.md.
 
 mod archive;
 mod checker_points;

@@ -1,7 +1,4 @@
-//! How work is delivered: the service's decisions as pure functions, and their shared types.
-//!
-//! There is no I/O, async, clock or randomness here. Times and random values are arguments, so every decision can be
-//! tested by enumeration.
+//! The decisions and wire formats for delivering work, as pure functions and types. See this crate's README.md.
 
 pub mod submission;
 pub mod webhook;

@@ -1,5 +1,4 @@
-//! The tables as diesel sees them. Generated from the migrations; change those, then run
-//! `TEST_UPDATE=1 cargo test schema_matches_the_migrations`. Not a place for anything written by hand.
+//! The tables for diesel's query builder. This file is generated, so don't edit it. See this crate's README.md.
 
 diesel::table! {
     actor_orders (id) {

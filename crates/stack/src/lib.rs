@@ -1,5 +1,4 @@
-//! Runs PostgreSQL, Redis, the judger and the service as child processes: for `judge-relay up` in a data folder, which
-//! can be backed up, and for the demo, the drills and the tests in temporary directories.
+//! Runs PostgreSQL, Redis, the judger and the service as child processes. See this crate's README.md.
 
 pub mod backup;
 mod folder;

@@ -1,7 +1,4 @@
-//! The only code that uses Redis: work streams with consumer groups, and nothing that is not also in PostgreSQL.
-//!
-//! Work streams hold only unacknowledged entries: ack and deletion are one script, and there is no MAXLEN. Streams are
-//! created in one place only (`create`), after their absence was recorded; everything else fails on a missing stream.
+//! All of the service's Redis commands. See this crate's README.md.
 
 mod address;
 mod connections;

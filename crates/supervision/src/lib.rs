@@ -1,12 +1,4 @@
-//! Supervision of the actors: what is restarted, what ends the process, and what an operator sees of it.
-//!
-//! It is not `actix::Supervisor`, which loses an actor, its mailbox and its queued messages at the first panic. It decides
-//! nothing about the work itself: an outage is the actor's error, recorded here, and never a crash.
-//!
-//! An actor takes an [`ActorHandle`] when it is made by [`supervise`], spawns its [`PassLoop`] in `started`, and rebuilds
-//! what may be half-written in `actix::Supervised::restarting`. Rules that make it work: every await inside an actor has a
-//! limit below `hang_after`; only `ResponseActFuture`, `AtomicResponse` and `ctx.spawn` are used, because the panics of
-//! anything spawned elsewhere are seen by nobody; constructors do no I/O.
+//! Runs actix actors and restarts them when they panic, stop or hang. See this crate's README.md.
 
 mod back_off;
 mod cell;

@@ -1,7 +1,4 @@
-//! Reads tables as spreadsheets and database tools export them: delimited text and JSON, in bounded memory.
-//!
-//! The form of a file is detected. A value with two possible meanings is refused with the option that settles it.
-//! No row is lost without a trace: it is returned, its line is in the [`Notes`], or an error ends the reading before it.
+//! Reads the tables that spreadsheets and database tools export. See this crate's README.md.
 
 mod cells;
 mod columns;

@@ -35,8 +35,7 @@ const KEYS: &str = "
     where i.indisprimary group by c.relname";
 
 const HEADER: &str = "\
-//! The tables as diesel sees them. Generated from the migrations; change those, then run
-//! `TEST_UPDATE=1 cargo test schema_matches_the_migrations`. Not a place for anything written by hand.
+//! The tables for diesel's query builder. This file is generated, so don't edit it. See this crate's README.md.
 ";
 
 fn words(row: &str) -> Vec<&str> {
