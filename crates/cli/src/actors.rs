@@ -32,27 +32,35 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List the actors of every running process: job, state, what they wait for, restarts, last failure.
+    /// List the actors in every running process.
+    ///
+    /// The list shows each actor's job, its state, what it's waiting for, its restart count and its last failure.
     List,
-    /// Restart an actor gracefully. It keeps its mailbox, and the restart does not count as a failure.
+    /// Restart an actor gracefully.
+    ///
+    /// The actor keeps the messages in its mailbox, and the restart doesn't count as a failure.
     Restart {
         /// The actor's name.
         name: String,
-        /// Only in the process with this id or host name, which in Kubernetes is the pod's name [default: all running processes].
+        /// Act only on the process with this ID or host name. In Kubernetes, the host name is the pod's name [default:
+        /// all running processes].
         #[arg(long, value_name = "NAME_OR_ID")]
         instance: Option<String>,
     },
-    /// Make an actor fail in processes that have JUDGE_RELAY_DRILLS=true. This counts as a real failure.
+    /// Make an actor fail on purpose.
+    ///
+    /// This works only in processes that have JUDGE_RELAY_DRILLS=true, and it counts as a real failure.
     Crash {
         /// The actor's name.
         name: String,
-        /// The kind of failure.
+        /// How the actor should fail.
         #[arg(long, value_enum)]
         how: InjectedFailure,
-        /// In all running processes, without the warning and, in a terminal, the question.
+        /// Act on all running processes without printing a warning or, in a terminal, asking for confirmation.
         #[arg(long, conflicts_with = "instance")]
         all: bool,
-        /// Only in the process with this id or host name, which in Kubernetes is the pod's name [default: all running processes].
+        /// Act only on the process with this ID or host name. In Kubernetes, the host name is the pod's name [default:
+        /// all running processes].
         #[arg(long, value_name = "NAME_OR_ID")]
         instance: Option<String>,
     },

@@ -22,14 +22,18 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Check every file against its checksum. Needs no database.
+    /// Check every file against its checksum.
+    ///
+    /// This command doesn't need a database.
     Verify {
-        /// The archive's directory, or a part of it.
+        /// The archive directory, or the part of it that you want to check.
         #[arg(env = "JUDGE_RELAY_ARCHIVE_DIRECTORY")]
         path: PathBuf,
     },
-    /// Stop archiving for all tenants, and discard the expired rows that are in no file yet. First remove
-    /// JUDGE_RELAY_ARCHIVE_DIRECTORY from all replicas, or they turn it on again.
+    /// Stop archiving for all tenants.
+    ///
+    /// Expired rows that haven't been written to a file yet are discarded. Remove JUDGE_RELAY_ARCHIVE_DIRECTORY from
+    /// all replicas first, or they'll turn archiving back on.
     Stop,
 }
 

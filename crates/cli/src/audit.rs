@@ -17,28 +17,29 @@ use super::values;
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
-    /// By this token or user: a token's name, or `command line of ann`.
+    /// Only actions by this token or user. Pass a token's name, or text such as `command line of ann`.
     #[arg(long, value_parser = parse_id)]
     actor: Option<String>,
-    /// Of this kind: `lane.pause`, or `lane` for all actions on lanes.
+    /// Only actions of this kind, such as `lane.pause`. Use `lane` to match all actions on lanes.
     #[arg(long, value_parser = parse_id)]
     action: Option<String>,
-    /// On this target: a submission id, a lane or an actor.
+    /// Only actions on this target, which can be a submission ID, a lane or an actor.
     #[arg(long, value_parser = parse_id)]
     target: Option<String>,
-    /// Words that are all part of the actor, action, target, outcome or reason, or of a submission that the action affected: `pause contest`.
+    /// Only actions that match all of these words, such as `pause contest`. The search covers the actor, action,
+    /// target, outcome and reason, and the submissions that the action affected.
     #[arg(long, value_name = "WORDS", value_parser = parse_search)]
     search: Option<String>,
-    /// At this time or later: 2030-01-31 or 2030-01-31T12:00:00Z.
+    /// Only actions at or after this time, such as 2030-01-31 or 2030-01-31T12:00:00Z.
     #[arg(long, value_name = "TIME", value_parser = values::time)]
     from: Option<DateTime<Utc>>,
-    /// Before this time.
+    /// Only actions before this time.
     #[arg(long, value_name = "TIME", value_parser = values::time)]
     to: Option<DateTime<Utc>>,
-    /// Maximum number of rows.
+    /// The maximum number of rows to show.
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
     limit: i64,
-    /// Continue after this action, the last one of the previous page.
+    /// Continue after this action. To get the next page, pass the last ID on the previous one.
     #[arg(long, value_name = "ID")]
     after: Option<Uuid>,
 }

@@ -22,12 +22,13 @@ use super::operation::{self, CommandOutput, Operation, table};
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
-    /// Submissions, by id or external id. Without any: all open submissions that match the conditions; at least one condition is required.
+    /// The submissions to cancel, by ID or external ID. If you don't list any, the command cancels all open submissions
+    /// that match the conditions, and you must specify at least one condition.
     #[arg(conflicts_with = "dry_run", value_parser = parse_id)]
     ids: Vec<String>,
     #[command(flatten)]
     conditions: Conditions,
-    /// Only show which submissions would be affected.
+    /// Show which submissions would be affected, without changing anything.
     #[arg(long)]
     dry_run: bool,
 }

@@ -16,47 +16,49 @@ use super::values::{self, VerdictName};
 /// A submission must match all given conditions.
 #[derive(Args, Default, PartialEq)]
 pub(super) struct Conditions {
-    /// For this problem.
+    /// Only submissions for this problem.
     #[arg(long, help_heading = "Conditions")]
     problem: Option<String>,
-    /// Of this user.
+    /// Only submissions by this user.
     #[arg(long, help_heading = "Conditions")]
     user: Option<String>,
-    /// In this contest.
+    /// Only submissions in this contest.
     #[arg(long, help_heading = "Conditions")]
     contest: Option<String>,
-    /// In this course.
+    /// Only submissions in this course.
     #[arg(long, help_heading = "Conditions")]
     course: Option<String>,
-    /// With this external id, assigned by the online judge.
+    /// Only submissions with this external ID, which is the ID that your site assigned.
     #[arg(long, help_heading = "Conditions")]
     external_id: Option<String>,
-    /// In this lane.
+    /// Only submissions in this lane.
     #[arg(long, value_name = "LANE", help_heading = "Conditions")]
     in_lane: Option<String>,
-    /// With this current verdict. Abbreviations such as WA work too.
+    /// Only submissions that currently have this verdict. You can also use an abbreviation such as WA.
     #[arg(long, value_parser = VerdictName, help_heading = "Conditions")]
     verdict: Option<String>,
-    /// In this state; open: pending, judging or parked; excluded: left out of the counters.
+    /// Only submissions in this state. `open` means pending, judging or parked, and `excluded` means left out of the
+    /// counters.
     #[arg(long, value_parser = PossibleValuesParser::new(selection::states()), help_heading = "Conditions")]
     state: Option<String>,
-    /// Pending or judging, and unchanged for more than this many seconds.
+    /// Only pending or judging submissions that haven't changed for more than this many seconds.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(i32).range(0..), help_heading = "Conditions")]
     stuck: Option<i32>,
-    /// Submitted at this time or later: 2030-01-31 or 2030-01-31T12:00:00Z.
+    /// Only submissions made at or after this time, such as 2030-01-31 or 2030-01-31T12:00:00Z.
     #[arg(long, value_name = "TIME", value_parser = values::time, help_heading = "Conditions")]
     from: Option<DateTime<Utc>>,
-    /// Submitted before this time.
+    /// Only submissions made before this time.
     #[arg(long, value_name = "TIME", value_parser = values::time, help_heading = "Conditions")]
     to: Option<DateTime<Utc>>,
-    /// In this language.
+    /// Only submissions in this language.
     #[arg(long, help_heading = "Conditions")]
     language: Option<String>,
-    /// Judged or queued with an older version of an uploaded problem.
+    /// Only submissions that were judged or queued with an older version of an uploaded problem.
     #[arg(long, help_heading = "Conditions")]
     outdated: bool,
-    /// Words that are each part of the external id, or of the id or name of the user, problem or contest. Order, case and accents
-    /// are ignored; double quotes keep words together.
+    /// Only submissions that match all of these words. The search covers the external ID and the ID and name of the
+    /// user, problem and contest. It ignores word order, case and accents. To search for a phrase, put it in double
+    /// quotes.
     #[arg(long, value_name = "TEXT", help_heading = "Conditions")]
     search: Option<String>,
 }

@@ -31,34 +31,38 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List the lost time ranges, newest first.
+    /// List the time ranges that were lost, newest first.
     List,
-    /// Show a loss with its missing submissions: those of the tenant, and those whose tenant is unknown.
+    /// Show a loss and the submissions that are missing because of it.
+    ///
+    /// The list includes your tenant's submissions and any whose tenant is unknown.
     Show {
-        /// The loss; the newest if it is not given.
+        /// The ID of the loss. Defaults to the most recent one.
         id: Option<Uuid>,
     },
-    /// Mark a loss as handled. It leaves the status, and its alert ends.
+    /// Mark a loss as handled, which removes it from the status and clears its alert.
     Acknowledge {
-        /// The loss.
+        /// The ID of the loss.
         id: Uuid,
     },
-    /// Make all replicas write to an outdated PostgreSQL server. What only the newer server has is lost.
+    /// Make all replicas write to an outdated PostgreSQL server. Data that's only on the newer server is lost.
     ///
-    /// Stop the newer server for good first; while replicas work with it, the command is refused. Needs REDIS_URL and JUDGE_RELAY_REDIS_PREFIX as the service has them.
+    /// Stop the newer server permanently first. The command is rejected while any replicas are still using that server.
+    /// Set REDIS_URL and JUDGE_RELAY_REDIS_PREFIX to the same values as for the service.
     AcceptServer {
-        /// Why, for the audit log.
+        /// The reason to record in the audit log.
         #[arg(long)]
         reason: Option<String>,
     },
-    /// Allow a failover to a host that is barred, because it took writes beside the primary for over a minute.
+    /// Allow a failover to a barred host.
     ///
-    /// Stop the primary for good first: what only it has is lost. Needs REDIS_URL and JUDGE_RELAY_REDIS_PREFIX as the
-    /// service has them.
+    /// A host is barred if it accepted writes alongside the primary for more than a minute. Stop the primary
+    /// permanently first. Data that's only on the primary is lost. Set REDIS_URL and JUDGE_RELAY_REDIS_PREFIX to the
+    /// same values as for the service.
     AllowHost {
-        /// Host and port, as `judge-relay status` shows them.
+        /// The host and port, as shown by `judge-relay status`.
         host: String,
-        /// Why, for the audit log.
+        /// The reason to record in the audit log.
         #[arg(long)]
         reason: Option<String>,
     },

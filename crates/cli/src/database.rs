@@ -15,7 +15,7 @@ use super::operation::{self, CommandOutput, Operation};
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
-    /// Why, for the audit log.
+    /// The reason to record in the audit log.
     #[arg(long, global = true)]
     reason: Option<String>,
     #[command(subcommand)]
@@ -24,11 +24,15 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// It is the real database: replicas with a new BASE_URL and new callback keys may send its jobs and webhooks.
-    Original,
-    /// It is a copy: disable the webhook endpoints, pause the rejudge batches and cancel the open submissions of all tenants.
+    /// Declare that this is the real database.
     ///
-    /// Run it before the first start on the copy. It is refused while replicas work with the database.
+    /// Replicas with a new BASE_URL and new callback keys are then allowed to send its jobs and webhooks.
+    Original,
+    /// Declare that this database is a copy.
+    ///
+    /// This command disables the webhook endpoints, pauses the rejudge batches and cancels the open submissions of all
+    /// tenants. Run it before you first start the service on the copy. It's rejected while any replicas are using the
+    /// database.
     Copy,
 }
 

@@ -30,44 +30,47 @@ enum Verb {
     List {
         #[command(flatten)]
         which: Conditions,
-        /// Maximum number of rows.
+        /// The maximum number of rows to show.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
-        /// Continue after this dead letter, the last one of the previous page.
+        /// Continue after this dead letter. To get the next page, pass the last ID on the previous one.
         #[arg(long, value_name = "ID")]
         after: Option<Uuid>,
     },
-    /// Count dead letters by cause, with the first and last occurrence and an example.
+    /// Count dead letters by cause, showing an example and the first and last occurrence of each.
     Groups {
         #[command(flatten)]
         which: Conditions,
     },
-    /// Show a dead letter with its payload, or with the error output of the checker that failed.
+    /// Show a dead letter with its payload or the failed checker's error output.
     Show {
-        /// The dead letter's id.
+        /// The dead letter's ID.
         id: Uuid,
     },
-    /// Dismiss dead letters. Those of parked submissions are refused: redrive, rejudge or cancel the submission instead.
+    /// Dismiss dead letters.
+    ///
+    /// You can't dismiss a dead letter that belongs to a parked submission. Redrive, rejudge or cancel the submission
+    /// instead.
     Dismiss {
-        /// Dead letter ids.
+        /// The IDs of the dead letters to dismiss.
         #[arg(required_unless_present = "cause_class", conflicts_with = "cause_class")]
         ids: Vec<Uuid>,
-        /// All open dead letters of this cause, except those of parked submissions.
+        /// Dismiss all open dead letters with this cause, except those that belong to parked submissions.
         #[arg(long)]
         cause_class: Option<String>,
-        /// With --cause-class: only dead letters that this actor wrote.
+        /// Limit --cause-class to dead letters written by this actor.
         #[arg(long, requires = "cause_class", conflicts_with = "ids")]
         boundary: Option<String>,
-        /// With --cause-class: only dead letters of submissions for this problem.
+        /// Limit --cause-class to dead letters from submissions for this problem.
         #[arg(long, requires = "cause_class", conflicts_with = "ids", value_parser = parse_id)]
         problem: Option<String>,
-        /// With --cause-class: only dead letters without a known submission, and so without a problem.
+        /// Limit --cause-class to dead letters that don't have a known submission, and therefore don't have a problem.
         #[arg(long, requires = "cause_class", conflicts_with_all = ["ids", "problem"])]
         without_problem: bool,
-        /// The reason, as free text.
+        /// Your reason, in your own words.
         #[arg(long)]
         reason: String,
-        /// Only show the outcome for each, without changing anything.
+        /// Show what would happen to each dead letter, without changing anything.
         #[arg(long)]
         dry_run: bool,
     },
@@ -75,22 +78,22 @@ enum Verb {
 
 #[derive(Args)]
 struct Conditions {
-    /// In this state.
+    /// Only dead letters in this state.
     #[arg(long, value_parser = STATES, default_value = STATES[0])]
     state: String,
-    /// Of this cause.
+    /// Only dead letters with this cause.
     #[arg(long, value_parser = parse_id)]
     cause_class: Option<String>,
-    /// Written by this actor.
+    /// Only dead letters written by this actor.
     #[arg(long, value_parser = parse_id)]
     boundary: Option<String>,
-    /// Of submissions for this problem.
+    /// Only dead letters from submissions for this problem.
     #[arg(long, value_parser = parse_id)]
     problem: Option<String>,
-    /// Of submissions that have these words in their id, external id, user, problem or contest.
+    /// Only dead letters from submissions that have these words in their ID, external ID, user, problem or contest.
     #[arg(long, value_name = "TEXT", value_parser = parse_search)]
     search: Option<String>,
-    /// Written at this time or later: 2030-01-31 or 2030-01-31T12:00:00Z.
+    /// Only dead letters written at or after this time, such as 2030-01-31 or 2030-01-31T12:00:00Z.
     #[arg(long, value_name = "TIME", value_parser = values::time)]
     since: Option<DateTime<Utc>>,
 }

@@ -13,19 +13,20 @@ use super::operation::{CommandOutput, HELP, Operation, operate_again, table};
 #[derive(Args)]
 #[command(after_help = HELP)]
 pub struct Arguments {
-    /// The user's id.
+    /// The ID of the user to erase.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     user: String,
-    /// Erase the user only in this contest.
+    /// Erase the user's data only in this contest.
     #[arg(long, value_name = "ID", value_parser = parse_id, conflicts_with = "course")]
     contest: Option<String>,
-    /// Erase the user only in this course.
+    /// Erase the user's data only in this course.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     course: Option<String>,
-    /// Only show what would be erased.
+    /// Show what would be erased, without erasing it.
     #[arg(long)]
     dry_run: bool,
-    /// Erase, which cannot be undone. Without it, the command shows the preview and fails.
+    /// Confirm that you want to erase the data. This can't be undone. Without this option, the command shows a preview
+    /// and fails.
     #[arg(long, conflicts_with = "dry_run")]
     confirm: bool,
     #[command(flatten)]

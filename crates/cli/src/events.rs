@@ -25,19 +25,23 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Send published events again, with their original ids. All later events of the same submissions or aggregates follow, to
-    /// preserve the order. Events must match all given conditions; at least one is required.
+    /// Resend published events with their original IDs.
+    ///
+    /// To preserve the order, all later events for the same submissions or aggregates are resent too. You must specify
+    /// at least one condition, and events must match all the conditions that you specify.
     Replay(ReplayArguments),
-    /// List the newest replays.
+    /// List the most recent replays.
     List,
     /// Show a replay and its progress.
     Show {
-        /// The replay.
+        /// The replay's ID.
         id: Uuid,
     },
-    /// Cancel a replay. Events that are already due are still sent.
+    /// Cancel a replay.
+    ///
+    /// Events that are already due will still be sent.
     Cancel {
-        /// The replay.
+        /// The replay's ID.
         id: Uuid,
     },
 }
@@ -48,34 +52,36 @@ const CONDITIONS: [&str; 7] = ["ids", "problem", "aggregate_type", "aggregate_id
 // Not `#[group]`, which adds every field of the struct to the group.
 #[command(group = ArgGroup::new("conditions").required(true).multiple(true).args(CONDITIONS))]
 struct ReplayArguments {
-    /// These events; may be given several times.
+    /// Only the event with this ID. Repeat the option for several events.
     #[arg(long = "id", value_name = "EVENT")]
     ids: Vec<Uuid>,
-    /// Of submissions for this problem.
+    /// Only events from submissions for this problem.
     #[arg(long)]
     problem: Option<String>,
-    /// Own events of this aggregate type; or `submission` for no own events.
+    /// Only your own events with this aggregate type. Use `submission` to leave out all your own events.
     #[arg(long, value_name = "TYPE")]
     aggregate_type: Option<String>,
-    /// Own events of this aggregate; needs --aggregate-type.
+    /// Only your own events for this aggregate. Requires --aggregate-type.
     #[arg(long, value_name = "ID")]
     aggregate_id: Option<String>,
-    /// Take the events from this archive directory or file; all of the tenant's, unless conditions are given.
+    /// Read the events from this archive directory or file. If you don't specify any other conditions, all of the
+    /// tenant's events in it are resent.
     #[arg(long, value_name = "PATH")]
     from_archive: Option<String>,
-    /// Last published at this time or later: 2030-01-31 or 2030-01-31T12:00:00Z.
+    /// Only events that were last published at or after this time, such as 2030-01-31 or 2030-01-31T12:00:00Z.
     #[arg(long, value_name = "TIME", value_parser = values::time)]
     from: Option<DateTime<Utc>>,
-    /// Last published before this time.
+    /// Only events that were last published before this time.
     #[arg(long, value_name = "TIME", value_parser = values::time)]
     to: Option<DateTime<Utc>>,
-    /// The reason, as free text.
+    /// Your reason, in your own words.
     #[arg(long)]
     reason: Option<String>,
-    /// The same key with the same conditions returns the same replay [default: a new key].
+    /// A key that makes the command safe to retry. Using the same key and conditions again returns the original replay
+    /// [default: a new key].
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
-    /// Only count what would be sent.
+    /// Count the events that would be sent, without sending them.
     #[arg(long)]
     dry_run: bool,
 }

@@ -18,13 +18,14 @@ use super::operation::{self, Operation};
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
-    /// Submissions, by id or external id. Without any: all that match every condition, at least one of which must be given.
+    /// The submissions, by ID or external ID. If you don't list any, the command applies to all submissions that match
+    /// the conditions, and you must specify at least one condition.
     #[arg(conflicts_with = "dry_run", value_parser = parse_id)]
     ids: Vec<String>,
-    /// Why, in at most 128 characters.
+    /// Your reason, in up to 128 characters.
     #[arg(long, value_parser = parse_id)]
     reason: Option<String>,
-    /// Only show which submissions would be affected.
+    /// Show which submissions would be affected, without changing anything.
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]

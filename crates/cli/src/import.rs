@@ -20,9 +20,10 @@ use super::operation::{CommandOutput, actor, refused, table, time};
 
 #[derive(Args)]
 pub struct Arguments {
-    /// CSV, other delimited text, JSON Lines or a JSON array; - reads standard input.
+    /// The file to import, or `-` for standard input. It can be CSV, other delimited text, JSON Lines or a JSON array.
     file: PathBuf,
-    /// Where to write refused rows with their reasons [default: a new file NAME.refused.csv or .jsonl beside FILE]
+    /// Where to write the rejected rows and the reason for each [default: a new file next to FILE, called
+    /// NAME.refused.csv or NAME.refused.jsonl]
     #[arg(long, value_name = "FILE")]
     refused: Option<PathBuf>,
     #[command(flatten)]
@@ -40,9 +41,9 @@ pub(super) fn help() -> String {
             .join(", ")
     };
     format!(
-        "Required columns: {}\nOptional columns: {}\n\nStart with --dry-run. To resume an import, repeat the command; \
-         `submissions undo-import` takes one back.\n\nExit codes: 0 every row was taken, 1 rows were refused or the import stopped, 2 invalid \
-         command line.",
+        "Required columns: {}\nOptional columns: {}\n\nStart with --dry-run. To resume an import, rerun the same \
+         command. To undo one, use `submissions undo-import`.\n\nExit codes: 0 if every row was accepted, 1 if any \
+         rows were rejected or the import stopped, 2 if the command line is invalid.",
         names(true),
         names(false)
     )

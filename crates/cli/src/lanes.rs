@@ -21,41 +21,43 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List the lanes with their settings, backlog and jobs at the judge.
+    /// List the lanes with their settings, their backlog and their jobs at the judge.
     List,
-    /// Stop dispatching from lanes until they are resumed. Jobs at the judge continue.
+    /// Stop sending jobs from lanes until you resume them.
+    ///
+    /// Jobs that are already at the judge keep running.
     Pause {
-        /// The lanes.
+        /// The lanes to pause.
         #[arg(required = true)]
         names: Vec<String>,
     },
     /// Resume paused lanes.
     Resume {
-        /// The lanes.
+        /// The lanes to resume.
         #[arg(required = true)]
         names: Vec<String>,
     },
-    /// Change weight, cap or reserve of a lane.
+    /// Change a lane's weight, cap or reserve.
     Set(Setting),
 }
 
 #[derive(Args)]
 #[group(required = true, multiple = true)]
 struct Numbers {
-    /// The lane's share of the dispatches while several lanes have a backlog.
+    /// The lane's share of the jobs sent to the judge when several lanes have a backlog.
     #[arg(long, value_parser = clap::value_parser!(i32).range(1..=i64::from(store::WEIGHT_MAX)))]
     weight: Option<i32>,
-    /// Maximum number of its jobs at the judge; `none`: only the global cap applies.
+    /// The maximum number of jobs that this lane can have at the judge. With `none`, only the global cap applies.
     #[arg(long, value_name = "NUMBER|none", value_parser = cap)]
     in_flight_cap: Option<Cap>,
-    /// The part of the global cap that is reserved for this lane.
+    /// How much of the global cap to reserve for this lane.
     #[arg(long, value_parser = clap::value_parser!(i32).range(0..))]
     reserve: Option<i32>,
 }
 
 #[derive(Args)]
 struct Setting {
-    /// The lane.
+    /// The lane to change.
     name: String,
     #[command(flatten)]
     numbers: Numbers,

@@ -58,65 +58,72 @@ pub const SYSTEM_FOLDER: &str = "/var/lib/judge-relay";
 
 #[derive(Subcommand)]
 pub enum OperatorCommand {
-    /// Apply pending database migrations and exit. Needs DATABASE_URL only; several at once wait for each other.
+    /// Apply pending database migrations and exit.
+    ///
+    /// This command needs only DATABASE_URL. If you run it several times concurrently, the runs wait for each other.
     Migrate(migrate::Arguments),
-    /// Show faults that need an operator, what to do about them, and the submission counts.
+    /// Show what needs your attention, how to fix it, and the submission counts.
     Status(status::Arguments),
     /// List, count, find, show, create and import submissions.
     Submissions(submissions::Arguments),
     /// Show who solved what in a contest, a course or the whole tenant.
     Results(results::Arguments),
-    /// Export the sources of a problem, a contest or a course as a zip.
+    /// Export the source code for a problem, contest or course as a zip.
     Sources(sources::Arguments),
     /// Upload, list, show and verify problems.
     Problems(problems::Arguments),
-    /// Run a program on your own input or on a problem's samples, and show its output.
+    /// Run a program on your own input or a problem's samples and show its output.
     Run(run::Arguments),
-    /// List the languages that work now, with their versions.
+    /// List the languages that are currently available, with their versions.
     Languages(languages::Arguments),
-    /// Send parked submissions again: same generation, fresh budget.
+    /// Retry parked submissions.
+    ///
+    /// Each submission keeps its generation and gets a fresh set of attempts.
     Redrive(redrive::Arguments),
-    /// Rejudge one submission or a batch.
+    /// Rejudge a single submission or a batch.
     Rejudge(rejudge::Arguments),
-    /// Cancel submissions or their rejudges before the verdict.
+    /// Cancel submissions or their rejudges before they get a verdict.
     Cancel(cancel::Arguments),
-    /// Take judged submissions out of the counters and of first to solve. Their verdicts and history stay.
+    /// Stop counting judged submissions.
+    ///
+    /// Excluded submissions are left out of the counters and can't be the first to solve a problem. They keep their
+    /// verdicts and history.
     Exclude(exclusions::Arguments),
-    /// Count excluded submissions again.
+    /// Start counting excluded submissions again.
     Include(exclusions::Arguments),
     /// Erase a user's submissions, results, counters and name.
     Erase(erase::Arguments),
-    /// Move a site here from another pipeline: shadow, compare, go live, roll back.
+    /// Migrate a site from another pipeline: shadow, compare, go live or roll back.
     Cutover(cutover::Arguments),
     /// List, group, show and dismiss dead letters.
     DeadLetters(dead_letters::Arguments),
-    /// List, repair or skip outbox rows that cannot be published.
+    /// List, repair or skip outbox rows that can't be published.
     Quarantine(quarantine::Arguments),
-    /// Verify the archive of expired history, or turn it off.
+    /// Verify the archive of expired history, or turn archiving off.
     Archive(archive::Arguments),
-    /// Count and list the rows that wait to be published.
+    /// Count and list the rows that are waiting to be published.
     Outbox(outbox::Arguments),
-    /// List the named readers of the event feed with their lag, or forget one.
+    /// List the event feed's named readers and their lag, or forget a reader.
     Readers(readers::Arguments),
     /// Show the Redis streams with their length, consumers and lag.
     Streams(streams::StreamArguments),
-    /// Send published events to consumers again.
+    /// Resend published events to consumers.
     Events(events::Arguments),
     /// List, pause and resume lanes, or change their weight, cap or reserve.
     Lanes(lanes::Arguments),
-    /// List or restart the actors of every running process, or inject a failure.
+    /// List or restart the actors in every running process, or inject a failure.
     Actors(actors::Arguments),
     /// List the live and dead replicas.
     Instances(streams::InstanceArguments),
-    /// Show what PostgreSQL has lost in a failover or restore, or accept an outdated server.
+    /// Show what PostgreSQL lost in a failover or restore, or accept an outdated server.
     DataLoss(data_loss::Arguments),
-    /// Say whether this database is the original or a copy, after a restore or a move.
+    /// Declare whether a restored or moved database is the original or a copy.
     Database(database::Arguments),
     /// Show the audit log of operator actions.
     Audit(audit::Arguments),
     /// List, create, rotate and revoke bearer tokens.
     Tokens(tokens::Arguments),
-    /// Manage webhook endpoints; inspect and repeat their deliveries.
+    /// Manage webhook endpoints, and inspect or resend their deliveries.
     Webhooks(webhooks::Arguments),
     /// Show throughput, latency and failures for each processing stage.
     Statistics(statistics::Arguments),

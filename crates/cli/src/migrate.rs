@@ -16,15 +16,18 @@ use judge_relay_store::{StoreError, StoreResult};
 use super::{asked_to_stop, fail};
 use crate::output::refuse;
 
+const HELP: &str = "\
+Exit codes: 0 if the database is up to date, 1 if the command failed, 64 if DATABASE_URL is unusable, the server \
+isn't supported or another schema already contains an installation.";
+
 #[derive(Args)]
-#[command(
-    after_help = "Exit codes: 0 up to date, 1 failed, 64 an unusable DATABASE_URL, an unsupported server, or an\ninstallation in another schema."
-)]
+#[command(after_help = HELP)]
 pub struct Arguments {
-    /// Wait this long for a PostgreSQL that is unreachable, starting or read-only. A rejected login fails at once.
+    /// How long to wait if PostgreSQL is unreachable, starting up or read-only. If the login is rejected, the command
+    /// fails immediately.
     #[arg(long, value_name = "SECONDS", default_value_t = 300)]
     wait: u64,
-    /// Build a new installation although another schema of this database has one.
+    /// Create a new installation even though another schema in this database already contains one.
     #[arg(long)]
     second_installation: bool,
 }

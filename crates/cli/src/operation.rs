@@ -23,14 +23,16 @@ use serde::Serialize;
 use super::refusal::describe;
 
 /// The end of each operator command's `--help`.
-pub(super) const HELP: &str = "Works on the database directly; the running replicas execute the work that it starts. Every action\nis \
-     recorded in operator_actions.\n\nExit codes: 0 done, 1 something was refused or not found, 2 invalid command \
-     line.";
+pub(super) const HELP: &str = "\
+This command works directly on the database, and the running replicas carry out any work that it starts. Every \
+action is recorded in the audit log (the operator_actions table).
+
+Exit codes: 0 on success, 1 if something was rejected or wasn't found, 2 if the command line is invalid.";
 
 /// Options of every operator command.
 #[derive(Args)]
 pub(super) struct Operation {
-    /// PostgreSQL: postgres://user:password@host/database.
+    /// The PostgreSQL URL, such as postgres://user:password@host/database.
     // clap cannot require a global option, so `run` does.
     #[arg(
         long,

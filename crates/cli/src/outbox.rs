@@ -26,29 +26,31 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Count the unpublished rows of all tenants, per lane and for events: due, leased, later, held, quarantined.
+    /// Count the unpublished rows of all tenants, for each lane and for events.
+    ///
+    /// Rows are counted by state: due, leased, later, held or quarantined.
     Summary,
-    /// List unpublished rows, user by user, or all rows of a submission.
+    /// List unpublished rows user by user, or list all the rows for one submission.
     List {
-        /// `judge:<lane>`, or `events`.
+        /// The destination to list, either `judge:<lane>` or `events`.
         #[arg(value_parser = parse_id, required_unless_present = "submission", conflicts_with = "submission")]
         destination: Option<String>,
         /// Only rows in this state.
         #[arg(long, value_parser = PossibleValuesParser::new(WAITING), conflicts_with = "submission")]
         state: Option<String>,
-        /// Every row of this submission (id or external id), published ones included.
+        /// List every row for this submission, including published rows. Pass its ID or external ID.
         #[arg(long, value_name = "ID", value_parser = parse_id)]
         submission: Option<String>,
-        /// Maximum number of rows.
+        /// The maximum number of rows to show.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
-        /// Continue from the cursor that the previous page printed.
+        /// Continue from the cursor that was printed with the previous page.
         #[arg(long, value_name = "ID")]
         after: Option<Uuid>,
     },
-    /// Show a row with all its columns, its payload included.
+    /// Show all of a row's columns, including its payload.
     Show {
-        /// The row's event id.
+        /// The row's event ID.
         id: Uuid,
     },
 }

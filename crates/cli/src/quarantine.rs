@@ -24,44 +24,48 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List rows, newest first, with what they block.
+    /// List quarantined rows and what they're blocking, newest first.
     List {
-        /// Of submissions for this problem.
+        /// Only rows from submissions for this problem.
         #[arg(long, value_parser = parse_id)]
         problem: Option<String>,
-        /// Maximum number of rows.
+        /// The maximum number of rows to show.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
-        /// Continue after this row, the last one of the previous page.
+        /// Continue after this row. To get the next page, pass the last ID on the previous one.
         #[arg(long, value_name = "ID")]
         after: Option<Uuid>,
     },
-    /// Show a row with its payload.
+    /// Show a row and its payload.
     Show {
-        /// The row's event id.
+        /// The row's event ID.
         id: Uuid,
     },
-    /// Replace a row's payload, which must agree with the row's columns. The row is due again in its original order;
-    /// the old payload is kept.
+    /// Replace a row's payload.
+    ///
+    /// The new payload must be consistent with the row's columns. The row becomes due again in its original order, and
+    /// a copy of the old payload is kept.
     Repair {
-        /// The row's event id.
+        /// The row's event ID.
         id: Uuid,
-        /// A JSON file with the new payload.
+        /// A JSON file that contains the new payload.
         #[arg(long, value_name = "FILE")]
         payload: PathBuf,
-        /// The reason, as free text.
+        /// Your reason, in your own words.
         #[arg(long)]
         reason: Option<String>,
     },
-    /// Skip rows for good, which unblocks later events of their submissions. To send them unchanged, use `redrive`.
+    /// Skip rows permanently, which unblocks later events for their submissions.
+    ///
+    /// To send the rows unchanged instead, use `redrive`.
     Skip {
-        /// The rows' event ids.
+        /// The event IDs of the rows to skip.
         #[arg(required = true)]
         ids: Vec<Uuid>,
-        /// The reason, as free text.
+        /// Your reason, in your own words.
         #[arg(long)]
         reason: String,
-        /// Only show the outcome for each, without changing anything.
+        /// Show what would happen to each row, without changing anything.
         #[arg(long)]
         dry_run: bool,
     },

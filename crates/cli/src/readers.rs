@@ -22,11 +22,13 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List the readers with their lag.
+    /// List the readers and their lag.
     List,
-    /// Forget a reader that is no longer used, which ends its alerts. Its cursor stays valid.
+    /// Forget a reader that you no longer use.
+    ///
+    /// This clears the reader's alerts. Its cursor remains valid.
     Forget {
-        /// The reader.
+        /// The reader's name.
         name: String,
     },
 }

@@ -21,18 +21,20 @@ use super::operation::{self, CommandOutput, Operation, refused};
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
-    /// Submissions, by id or external id. Without any: all parked submissions that match the conditions; at least one condition is required.
+    /// The submissions to retry, by ID or external ID. If you don't list any, the command retries all parked
+    /// submissions that match the conditions, and you must specify at least one condition.
     #[arg(conflicts_with_all = ["cause_class", "dry_run"], value_parser = parse_id)]
     ids: Vec<String>,
-    /// All parked submissions with an open dead letter of this cause. --problem restricts them to one problem.
+    /// Retry all parked submissions that have an open dead letter with this cause. To limit them to one problem, add
+    /// --problem.
     #[arg(long)]
     cause_class: Option<String>,
-    /// With --cause-class: only dead letters that this actor wrote.
+    /// Limit --cause-class to dead letters written by this actor.
     #[arg(long, requires = "cause_class", conflicts_with = "ids")]
     boundary: Option<String>,
     #[command(flatten)]
     conditions: Conditions,
-    /// Only show which submissions would be affected.
+    /// Show which submissions would be affected, without changing anything.
     #[arg(long)]
     dry_run: bool,
 }

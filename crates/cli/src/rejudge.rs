@@ -41,84 +41,94 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Rejudge one submission. Its current verdict stays until the new one arrives. An uploaded problem's current version is used.
+    /// Rejudge a single submission.
+    ///
+    /// The submission keeps its current verdict until the new one arrives. If it's for an uploaded problem, the rejudge
+    /// uses the problem's current version.
     Submission {
-        /// The submission, by id or external id.
+        /// The submission's ID or external ID.
         #[arg(value_parser = parse_id)]
         id: String,
         #[command(flatten)]
         how: How,
-        /// The same key with the same submission and options returns the same rejudge [default: a new key].
+        /// A key that makes the command safe to retry. Using the same key, submission and options again returns the
+        /// original rejudge [default: a new key].
         #[arg(long, value_name = "KEY")]
         idempotency_key: Option<String>,
-        /// Wait for the new verdict, and print it. Exits with 1 if the rejudge is parked or cancelled.
+        /// Wait for the new verdict and print it. The exit code is 1 if the rejudge is parked or canceled.
         #[arg(long)]
         wait: bool,
     },
-    /// Rejudge all submissions that match the conditions. At least one condition is required.
+    /// Rejudge all submissions that match the conditions.
+    ///
+    /// You must specify at least one condition.
     Batch(Box<BatchArguments>),
-    /// List the newest batches.
+    /// List the most recent batches.
     List,
-    /// Show a batch with its progress, changes and failures.
+    /// Show a batch's progress, changes and failures.
     Show {
-        /// The batch.
+        /// The batch's ID.
         id: Uuid,
         #[command(flatten)]
         report: Report,
     },
-    /// Start no more rejudges of a batch until it is resumed.
+    /// Pause a batch so that it doesn't start any more rejudges until you resume it.
     Pause {
-        /// The batch.
+        /// The batch's ID.
         id: Uuid,
     },
     /// Resume a paused batch.
     Resume {
-        /// The batch.
+        /// The batch's ID.
         id: Uuid,
         #[command(flatten)]
         report: Report,
     },
-    /// Cancel the rejudges of a batch that have not started, or discard a comparison.
+    /// Cancel the rejudges in a batch that haven't started yet, or discard a comparison.
     Cancel {
-        /// The batch.
+        /// The batch's ID.
         id: Uuid,
     },
-    /// List the submissions whose verdict a batch changed, or a comparison would change or found to be unstable.
+    /// List the submissions whose verdicts a batch changed.
+    ///
+    /// For a comparison, this lists the verdicts that would change or that turned out to be unstable.
     Diff {
-        /// The batch.
+        /// The batch's ID.
         id: Uuid,
         #[command(flatten)]
         filter: DifferenceConditions,
     },
-    /// List the submissions of a batch, also those that are unfinished or keep their verdict.
+    /// List the submissions in a batch, including unfinished and unchanged ones.
     Items {
-        /// The batch.
+        /// The batch's ID.
         id: Uuid,
-        /// Only those in this state; unfinished stands for waiting and begun.
+        /// Only submissions in this state. `unfinished` covers both `waiting` and `begun`.
         #[arg(long, default_value = items::ALL, value_parser = PossibleValuesParser::new(items::state_filters()))]
         state: String,
         #[command(flatten)]
         filter: DifferenceConditions,
     },
-    /// Give up unfinished submissions of a comparison. They keep their verdict, and the batch goes on without them.
+    /// Give up on unfinished submissions in a comparison.
+    ///
+    /// These submissions keep their verdicts, and the batch continues without them.
     CancelItems {
-        /// The batch.
+        /// The batch's ID.
         id: Uuid,
-        /// The submissions, by id or external id.
+        /// The submissions to give up on, by ID or external ID.
         #[arg(required = true, value_name = "SUBMISSION", value_parser = parse_id)]
         submissions: Vec<String>,
     },
-    /// Apply the verdicts of a comparison, each as a new generation.
+    /// Apply a comparison's verdicts, each as a new generation of its submission.
     Apply {
-        /// The batch.
+        /// The batch's ID.
         id: Uuid,
-        /// Leave out this submission, by id or external id; may be given several times.
+        /// Leave out the submission with this ID or external ID. Repeat the option for several submissions.
         #[arg(long, value_name = "ID", value_parser = parse_id)]
         except: Vec<String>,
-        /// Apply this submission and no others; may be given several times.
+        /// Apply only this submission's verdict. Repeat the option for several submissions.
         #[arg(long, value_name = "ID", value_parser = parse_id, conflicts_with = "except")]
         only: Vec<String>,
-        /// Do not wait until the batch is compared. Submissions that it has not judged yet keep their verdict.
+        /// Don't wait for the comparison to finish. Submissions that it hasn't judged yet keep their verdicts.
         #[arg(long)]
         leave_out_unfinished: bool,
         #[command(flatten)]
@@ -128,16 +138,18 @@ enum Verb {
 
 #[derive(Args)]
 struct How {
-    /// A JSON file whose fields replace those of the request: data, dynamicFiles, test, spj, interactor, limits.
+    /// A JSON file with fields that replace the same fields in the request. It can contain data, dynamicFiles, test,
+    /// spj, interactor and limits.
     #[arg(long, value_name = "FILE")]
     patch: Option<std::path::PathBuf>,
-    /// The priority. It is never lowered for submissions that still wait for their first verdict.
+    /// The priority of the rejudge. Submissions that are still waiting for their first verdict never have their
+    /// priority lowered.
     #[arg(long, value_enum, default_value_t = Priority::Low)]
     priority: Priority,
-    /// The lane to wait in, instead of a priority.
+    /// The lane to queue the rejudge in. Use this instead of --priority.
     #[arg(long, conflicts_with = "priority")]
     lane: Option<String>,
-    /// The reason, as free text.
+    /// Your reason, in your own words.
     #[arg(long)]
     reason: Option<String>,
 }
@@ -165,28 +177,31 @@ impl How {
 struct BatchArguments {
     #[command(flatten)]
     how: How,
-    /// These submissions, by id or external id; may be given several times.
+    /// Only the submission with this ID or external ID. Repeat the option for several submissions.
     #[arg(long = "id", value_name = "ID", value_parser = parse_id)]
     ids: Vec<String>,
     #[command(flatten)]
     conditions: Conditions,
-    /// The same key with the same conditions returns the same batch [default: a new key].
+    /// A key that makes the command safe to retry. Using the same key and conditions again returns the original batch
+    /// [default: a new key].
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
-    /// Maximum number of the batch's rejudges in progress at once.
+    /// The maximum number of rejudges that the batch can have in progress at a time.
     #[arg(long, default_value_t = OPEN_DEFAULT, value_parser = clap::value_parser!(i32).range(1..=i64::from(OPEN_MAX)))]
     open_max: i32,
-    /// Make a comparison: rejudge without changing the current verdicts.
-    /// `diff` then shows what would change; finish with `apply` or `cancel`.
+    /// Run a comparison, which rejudges the submissions without changing their current verdicts. Use `diff` to see what
+    /// would change, then finish with `apply` or `cancel`.
     #[arg(long)]
     shadow: bool,
-    /// With --shadow: judge each submission N times, to find unstable verdicts. The last run's verdict is applied.
+    /// With --shadow, judge each submission N times to find unstable verdicts. Applying the comparison uses the verdict
+    /// from the last run.
     #[arg(long, value_name = "N", requires = "shadow", value_parser = clap::value_parser!(i32).range(1..=i64::from(REPEAT_MAX)))]
     repeat: Option<i32>,
-    /// With --verdict: also rejudge unfinished submissions that match the other conditions. True by default with --patch or --outdated.
+    /// With --verdict, also rejudge unfinished submissions that match the other conditions. Defaults to true if you use
+    /// --patch or --outdated.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
     include_queued: Option<bool>,
-    /// Only show which submissions would be rejudged, and validate the patch.
+    /// Validate the patch and show which submissions would be rejudged, without rejudging them.
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
@@ -195,8 +210,8 @@ struct BatchArguments {
 
 #[derive(Args)]
 struct Report {
-    /// Wait until the batch is done, or until a comparison is ready for review. Exits with 1 if the batch is paused or
-    /// cancelled, or if a rejudge failed, was parked, or was cancelled by a client.
+    /// Wait until the batch is done or, for a comparison, ready for review. The exit code is 1 if the batch is paused
+    /// or canceled, or if any rejudge failed, was parked or was canceled by a client.
     #[arg(long)]
     wait: bool,
 }
@@ -218,22 +233,23 @@ impl Report {
 
 #[derive(Args, Clone)]
 struct DifferenceConditions {
-    /// The kind of change: loses_accepted, gains_accepted, loses_points, gains_points, or unstable (the runs differ).
+    /// Only this kind of change: loses_accepted, gains_accepted, loses_points, gains_points or unstable. A verdict is
+    /// unstable if it differs between runs.
     #[arg(long, value_parser = CHANGES, hide_possible_values = true)]
     change: Option<String>,
-    /// With this verdict before the rejudge.
+    /// Only submissions that had this verdict before the rejudge.
     #[arg(long, value_name = "VERDICT", value_parser = VerdictName)]
     old_verdict: Option<String>,
-    /// With this verdict after it.
+    /// Only submissions that got this verdict in the rejudge.
     #[arg(long, value_name = "VERDICT", value_parser = VerdictName)]
     new_verdict: Option<String>,
-    /// Of this user.
+    /// Only submissions by this user.
     #[arg(long = "user", value_parser = parse_id)]
     user_id: Option<String>,
-    /// For this problem.
+    /// Only submissions for this problem.
     #[arg(long = "problem", value_parser = parse_id)]
     problem_id: Option<String>,
-    /// In this language.
+    /// Only submissions in this language.
     #[arg(long, value_parser = parse_id)]
     language: Option<String>,
 }

@@ -17,43 +17,48 @@ use super::operation::{CommandOutput, Operation, refused, table};
 use super::source_file::read_text;
 use super::{details, source_file, waiting};
 
-const HELP: &str = "Needs a running replica with `judge-relay judger`. A run counts nowhere and has no events.\n\n\
-    Exit codes: 0 any verdict, 1 the run was refused or has failed, 2 invalid command line.";
+const HELP: &str = "\
+This command needs a running replica that uses `judge-relay judger` as its judge. Runs aren't counted anywhere and \
+don't produce events.
+
+Exit codes: 0 for any verdict, 1 if the run was rejected or failed, 2 if the command line is invalid.";
 
 /// The arguments of the command.
 #[derive(Args)]
 #[command(after_help = HELP)]
 pub struct Arguments {
-    /// The source of the program, or the file at which it starts; - reads standard input.
+    /// The program's source file, or its main file if it has several. Use `-` for standard input.
     file: PathBuf,
-    /// The program's further files, such as modules, headers and data.
+    /// The program's additional files, such as modules, headers and data.
     #[arg(value_name = "FURTHER_FILE")]
     further: Vec<PathBuf>,
-    /// A file with the input of one case; - reads standard input. May be given up to 10 times.
+    /// A file that contains the input for one case, or `-` for standard input. You can use this option up to 10 times.
     #[arg(long, value_name = "FILE")]
     input: Vec<PathBuf>,
-    /// A file with the expected output. Give none, or one for each --input.
+    /// A file that contains the expected output. If you use this option, specify it once for each --input.
     #[arg(long, value_name = "FILE", requires = "input")]
     expected: Vec<PathBuf>,
-    /// An uploaded problem, for its limits, and without --input for its samples.
+    /// Use this uploaded problem's limits. Without --input, the program also runs on the problem's samples.
     #[arg(long, value_name = "ID")]
     problem: Option<String>,
-    /// The number of a sample, or of any case of an open problem. May be given up to 10 times.
+    /// The number of the sample to run. If the problem's data is open, you can choose any of its cases. You can use
+    /// this option up to 10 times.
     #[arg(long, value_name = "NUMBER", requires = "problem", conflicts_with = "input")]
     case: Vec<usize>,
-    /// Keep the line ends and the byte order mark of the inputs. By default they are converted as in an upload.
+    /// Keep the line endings and byte order mark in the input files. By default, they're converted just as they are in
+    /// an upload.
     #[arg(long)]
     keep_bytes: bool,
-    /// The program's language. By default it follows from the file's extension.
+    /// The program's language. By default, it's detected from the file extension.
     #[arg(long)]
     language: Option<String>,
-    /// An option of the language, such as version=c++20; may be repeated.
+    /// A language option, such as version=c++20. You can specify more than one.
     #[arg(long, value_name = "NAME=VALUE", value_parser = from_file::parse_option)]
     option: Vec<(String, Value)>,
-    /// The CPU time for each case, 200 to 10000. By default the problem's, or 2000.
+    /// The CPU time limit per case, from 200 to 10000. Defaults to the problem's limit, or 2000 without a problem.
     #[arg(long, value_name = "MS")]
     time_limit_ms: Option<i32>,
-    /// The memory, 4 to 1024. By default the problem's, or 256.
+    /// The memory limit, from 4 to 1024. Defaults to the problem's limit, or 256 without a problem.
     #[arg(long, value_name = "MIB")]
     memory_limit_mib: Option<i32>,
     #[command(flatten)]

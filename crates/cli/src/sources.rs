@@ -13,15 +13,17 @@ use super::operation::{CommandOutput, Operation, refused};
 use super::output::write_new;
 use super::values;
 
-const HELP: &str = "Reads the database directly, and records the export in the audit log.\n\n\
-    Exit codes: 0 done, 1 refused, 2 invalid command line.";
+const HELP: &str = "\
+This command reads directly from the database and records the export in the audit log.
+
+Exit codes: 0 on success, 1 if the request was rejected, 2 if the command line is invalid.";
 
 const NO_MATCH: &str = "No submissions match these options, so the zip has no sources. IDs are case-sensitive.";
 
 #[derive(Args)]
 #[command(after_help = HELP, group(ArgGroup::new("scope").required(true).multiple(true)))]
 pub struct Arguments {
-    /// The zip to write, which must not exist; - is standard output.
+    /// The zip file to create, or `-` for standard output. The file must not exist yet.
     file: PathBuf,
     /// Only submissions in this contest.
     #[arg(long, value_name = "ID", value_parser = parse_id, group = "scope", conflicts_with = "course")]
@@ -29,19 +31,20 @@ pub struct Arguments {
     /// Only submissions in this course.
     #[arg(long, value_name = "ID", value_parser = parse_id, group = "scope")]
     course: Option<String>,
-    /// Only this problem.
+    /// Only submissions for this problem.
     #[arg(long, value_name = "ID", value_parser = parse_id, group = "scope")]
     problem: Option<String>,
-    /// Only this user.
+    /// Only submissions by this user.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     user: Option<String>,
-    /// Only what arrived before this time: 2030-01-31T20:00:00+08:00. A date means its beginning in UTC.
+    /// Only submissions that arrived before this time, such as 2030-01-31T20:00:00+08:00. A date without a time means
+    /// the start of that day in UTC.
     #[arg(long, visible_alias = "deadline", value_name = "TIME", value_parser = values::time)]
     to: Option<DateTime<Utc>>,
-    /// Also what arrived after the deadline, if its request had a `submitted_at` before it.
+    /// Also include submissions that arrived after the deadline if the `submitted_at` in their request is before it.
     #[arg(long)]
     trust_submitted_at: bool,
-    /// Export every submission, not only the one that counts for each user and problem.
+    /// Export every submission, instead of only the one that counts for each user and problem.
     #[arg(long)]
     all: bool,
     #[command(flatten)]

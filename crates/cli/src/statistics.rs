@@ -15,10 +15,11 @@ use super::operation::{self, CommandOutput, Operation, table, time};
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
-    /// Period and resolution: an hour by the minute, a day by ten minutes, or a month by four hours.
+    /// The period to show. An hour is shown in one-minute steps, a day in ten-minute steps and a month in four-hour
+    /// steps.
     #[arg(long, value_enum, default_value_t = SpanArgument::Hour)]
     span: SpanArgument,
-    /// Only this lane.
+    /// Show only this lane.
     #[arg(long)]
     lane: Option<String>,
 }

@@ -20,10 +20,13 @@ use serde::Serialize;
 
 use super::operation::{CommandOutput, Operation, table};
 
-const HELP: &str = "Reads the database directly, so it answers with no service running, too. With REDIS_URL it also\nreports \
-     replicas that cannot write to the database, and an outdated server. Without --tenant it also shows the\nurgent \
-     notices of all other tenants.\n\nExit codes: 0 nothing is urgent, 1 \
-     something is, or the database does not answer, 2 invalid command line.";
+const HELP: &str = "\
+This command reads directly from the database, so it works even when the service isn't running. If you set \
+REDIS_URL, it also reports an outdated PostgreSQL server and any replicas that can't write to the database. Unless \
+you use --tenant, it also shows the urgent notices for all other tenants.
+
+Exit codes: 0 if nothing is urgent, 1 if something is urgent or the database doesn't respond, 2 if the command line \
+is invalid.";
 const LOCK_SEARCH_LIMIT: Duration = Duration::from_secs(5);
 
 /// Only the common options.

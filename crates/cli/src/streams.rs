@@ -17,10 +17,10 @@ use super::operation::{self, CommandOutput, Operation, refused, table, time};
 pub struct StreamArguments {
     #[command(flatten)]
     operation: Operation,
-    /// Redis: redis://host:6379/0.
+    /// The Redis URL, such as redis://host:6379/0.
     #[arg(long, env = "REDIS_URL", hide_env_values = true)]
     redis_url: String,
-    /// The prefix of every Redis key, as configured for the service.
+    /// The prefix of every Redis key. Use the same value as for the service.
     #[arg(long, env = "JUDGE_RELAY_REDIS_PREFIX", default_value = "{judge-relay}", value_parser = judge_relay_base::environment::clean)]
     redis_prefix: String,
 }

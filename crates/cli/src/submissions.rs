@@ -44,60 +44,74 @@ pub struct Arguments {
 enum Verb {
     /// List submissions, newest first.
     ///
-    /// A narrow terminal gets fewer columns, and then the last 12 digits of each id, which `show` takes too.
+    /// In a narrow terminal, the table leaves out some columns. If it still doesn't fit, it shows only the last 12
+    /// digits of each ID. You can pass these short IDs to `show`.
     List {
         #[command(flatten)]
         conditions: Box<Conditions>,
-        /// Maximum number of rows.
+        /// The maximum number of rows to show.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
-        /// Continue after this submission, the last one of the previous page.
+        /// Continue after this submission. To get the next page, pass the last ID on the previous one.
         #[arg(long, value_name = "ID", value_parser = parse_id)]
         after: Option<String>,
     },
-    /// Count submissions. Counts above 10,000 are estimates and are marked as such.
+    /// Count submissions.
+    ///
+    /// Counts above 10,000 are estimates and are marked as such.
     Count(Box<Conditions>),
-    /// Find submissions by a complete external id, the last 12 digits of their id, or the first six or more digits of
-    /// a submission, attempt or event id. The first digits are a time, so they match many submissions.
+    /// Find submissions by an ID or part of one.
+    ///
+    /// You can search by a complete external ID, the last 12 digits of a submission ID, or the first six or more digits
+    /// of a submission, attempt or event ID. The first digits encode a time, so they match many submissions.
     Find {
-        /// The id, or that part of it.
+        /// The ID, or the part of it that you know.
         text: String,
         /// Continue a search that stopped at its limit.
         #[arg(long, value_name = "ID")]
         after: Option<Uuid>,
     },
-    /// Submit a program or a folder of users' programs for an uploaded problem, or a body as POST /v1/submissions
-    /// takes it. The running replicas pick it up.
+    /// Submit a program, a folder of programs or an API request body.
+    ///
+    /// You can submit one program or a folder of users' programs for an uploaded problem. You can also submit the same
+    /// body that you would send to POST /v1/submissions. The running replicas then pick up the work.
     Submit(Box<super::submit::Arguments>),
-    /// Import submissions that another system has judged. They count like live ones, but create no events.
+    /// Import submissions that another system has already judged.
+    ///
+    /// Imported submissions count just like live ones, but they don't produce events.
     #[command(after_help = super::import::help())]
     Import(Box<super::import::Arguments>),
-    /// List the runs of the import that have added submissions, newest first.
+    /// List the imports that added submissions, newest first.
     Imports,
-    /// Remove the submissions that one run of the import has added. Refused if one of them has changed or expired.
+    /// Remove the submissions that an import added.
+    ///
+    /// You can't undo an import if any of its submissions have changed or expired.
     UndoImport {
-        /// The run, as the import and `submissions imports` print it.
+        /// The ID of the import run, as printed by the import itself and by `submissions imports`.
         run: Uuid,
-        /// Only check that it is possible, and count the submissions.
+        /// Check that the import can be undone and count its submissions, without removing them.
         #[arg(long)]
         dry_run: bool,
     },
-    /// Show a submission: its verdict, current status, webhooks, judgings, cases, why they failed, and its history.
+    /// Show a submission's verdict, status and history.
+    ///
+    /// The output also includes the submission's webhooks, each time it was judged, and its cases, with the reason for
+    /// each failure.
     Show(Show),
 }
 
 #[derive(Args)]
 struct Show {
-    /// The submission, by id or external id.
+    /// The submission's ID or external ID.
     #[arg(value_parser = parse_id)]
     id: String,
-    /// Also the leases and stream entries in its history. The JSON always has them.
+    /// Include leases and stream entries in the history. The JSON output always includes them.
     #[arg(long)]
     delivery: bool,
-    /// Also the stored request, the program's source included.
+    /// Include the stored request, which contains the program's source code.
     #[arg(long)]
     request: bool,
-    /// Also the judge's report for the current verdict.
+    /// Include the judge's report for the current verdict.
     #[arg(long)]
     report: bool,
 }

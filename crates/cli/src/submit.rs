@@ -30,80 +30,89 @@ use super::{details, source_file, waiting};
 
 #[derive(Args)]
 pub(super) struct Arguments {
-    /// The source of the program, or without --problem the body that the API takes; - reads standard input.
+    /// The program's source file or, without --problem, an API request body. Use `-` for standard input.
     ///
-    /// With --problem it may be a folder with one file, subfolder or zip for each user, named by the user's id. The
-    /// command then submits the programs that are new or changed, waits for their verdicts, and prints the results.
-    /// With --platform or --pattern, it may also be a zip of all hand-ins.
+    /// With --problem, you can also pass a folder that contains one file, subfolder or zip per user, each named after
+    /// the user's ID. The command then submits any new or changed programs, waits for their verdicts and prints the
+    /// results. With --platform or --pattern, you can also pass a zip of all the hand-ins.
     pub(super) file: PathBuf,
-    /// The further files of a program that starts at FILE, such as modules, headers and data.
+    /// The program's additional files, such as modules, headers and data. FILE is then the main file.
     #[arg(value_name = "FURTHER_FILE", requires = "user")]
     further: Vec<PathBuf>,
-    /// The uploaded problem that the program is for.
+    /// The uploaded problem that the program solves.
     #[arg(long, value_name = "ID")]
     problem: Option<String>,
-    /// Whose program it is. Required with --problem, except for a folder.
+    /// The user who wrote the program. Required with --problem, unless you're submitting a folder.
     #[arg(long, value_name = "ID", requires = "problem")]
     user: Option<String>,
-    /// FILE is a download from this learning platform, zipped or unpacked. It may be anonymous.
+    /// Treat FILE as a download from this learning platform. It can be zipped or unpacked, and it can be anonymous.
     ///
-    /// Its paths identify the users, and the command prints the grade of each hand-in. The exit code is 1 if a hand-in
-    /// gets no grade, or may have got too low a grade.
+    /// The command identifies users by the paths in the download and prints a grade for each hand-in. The exit code is
+    /// 1 if a hand-in doesn't get a grade or if its grade might be too low.
     #[arg(long, value_enum, ignore_case = true, requires = "problem", conflicts_with = "user")]
     pub(super) platform: Option<Platform>,
-    /// Moodle's grading worksheet, or the export of Canvas's gradebook. It is only read.
+    /// Moodle's grading worksheet or a gradebook export from Canvas. The command doesn't modify this file.
     #[arg(long, value_name = "FILE", requires_all = ["platform", "grades"])]
     pub(super) gradebook: Option<PathBuf>,
-    /// Write a copy of --gradebook with each hand-in's grade to this file, for the platform to import.
+    /// Write a copy of --gradebook to this file, with each hand-in's grade filled in. You can then import it into the
+    /// platform.
     #[arg(long, value_name = "FILE", requires = "gradebook")]
     pub(super) grades: Option<PathBuf>,
-    /// The column of --gradebook that gets the grades. For Canvas, the default is the one named like the problem.
+    /// The column of --gradebook to put the grades in. For Canvas, this defaults to the column with the same name as
+    /// the problem.
     #[arg(long, value_name = "NAME", requires = "gradebook")]
     pub(super) column: Option<String>,
-    /// Convert the problem's points to the maximum of the assignment in --gradebook.
+    /// Scale the problem's points to the assignment's maximum in --gradebook.
     #[arg(long, requires = "gradebook")]
     pub(super) scale: bool,
-    /// Fill only the empty cells of --gradebook, so that the grades that you have changed by hand stay.
+    /// Fill in only the empty cells of --gradebook, which preserves any grades that you've changed by hand.
     #[arg(long, requires = "gradebook")]
     pub(super) keep_grades: bool,
-    /// For a folder: give the zeros that would be withheld because the problem may be at fault.
+    /// When submitting a folder, give out the zeros that would otherwise be withheld because the problem itself might
+    /// be at fault.
     #[arg(long, requires = "problem", conflicts_with = "user")]
     pub(super) write_zeros: bool,
-    /// For a folder: first rejudge the submissions in the course or contest that an older version of the problem has
-    /// judged.
+    /// When submitting a folder, first rejudge the submissions in the course or contest that were judged with an older
+    /// version of the problem.
     ///
-    /// It spares the verdicts that you have left out of a comparison with the current version.
+    /// Verdicts that you left out of a comparison with the current version aren't rejudged.
     #[arg(long, requires = "problem", conflicts_with = "user")]
     pub(super) rejudge: bool,
-    /// For a folder: a regular expression that selects the programs by their whole path, and captures the user.
+    /// When submitting a folder, use this regular expression to select the programs and capture the user. It must match
+    /// a program's whole path.
     ///
-    /// An example is `(?<user>[^/]+)/solution\.py`. A group `name` may capture the user's display name. The main
-    /// file is one of the matching programs. The exit code is 1 if a hand-in gets no grade, or may have
-    /// got too low a grade. It replaces the pattern of --platform; docs/reference/hand-ins.md lists those.
+    /// For example, you could use `(?<user>[^/]+)/solution\.py`. To capture the user's display name as well, add a
+    /// group called `name`. The main file is chosen from the programs that match. The exit code is 1 if a hand-in
+    /// doesn't get a grade or if its grade might be too low. This option overrides the pattern that --platform uses.
+    /// For each platform's pattern, see docs/reference/hand-ins.md.
     #[arg(long, value_name = "REGEX", requires = "problem", conflicts_with = "user", value_parser = Pattern::parse)]
     pub(super) pattern: Option<Pattern>,
-    /// For a folder: write a text file for each hand-in into this other folder or zip, under the hand-in's own path.
+    /// When submitting a folder, write a text file for each hand-in to this separate folder or zip, using the hand-in's
+    /// own path.
     ///
-    /// It names the main file, and has its points, the compiler's message and the public cases. A name that ends with
-    /// .zip gives the zip that Moodle and Canvas take.
+    /// Each text file contains the name of the main file, the points, the compiler's message and the public cases. To
+    /// create a zip that you can upload to Moodle or Canvas, use a name that ends in .zip.
     #[arg(long, value_name = "FOLDER_OR_ZIP", requires = "problem", conflicts_with = "user")]
     pub(super) feedback: Option<PathBuf>,
-    /// The program's language. By default it follows from the file's extension.
+    /// The program's language. By default, it's detected from the file extension.
     #[arg(long, requires = "problem")]
     language: Option<String>,
-    /// An option of the language, such as version=c++20; may be repeated. Java's className defaults to the file's name, if the source has that class.
+    /// A language option, such as version=c++20. You can specify more than one. For Java, className defaults to the
+    /// file's name if the source contains a class with that name.
     #[arg(long, value_name = "NAME=VALUE", requires = "problem", value_parser = parse_option)]
     option: Vec<(String, Value)>,
-    /// The contest in which it counts.
+    /// The contest that the submission counts toward.
     #[arg(long, value_name = "ID", requires = "problem")]
     contest: Option<String>,
-    /// The course in which it counts.
+    /// The course that the submission counts toward.
     #[arg(long, value_name = "ID", requires = "problem")]
     course: Option<String>,
-    /// The idempotency key. The same key with the same content always returns the same submission. By default it is random.
+    /// The idempotency key. Using the same key and content again always returns the original submission. Defaults to a
+    /// random key.
     #[arg(long)]
     key: Option<String>,
-    /// Wait for the verdict, and print it with the cases and why they failed. Any verdict exits with 0; a parked or cancelled submission with 1.
+    /// Wait for the verdict and print it, along with the cases and the reason for each failure. The exit code is 0 for
+    /// any verdict, or 1 if the submission is parked or canceled.
     #[arg(long)]
     wait: bool,
 }

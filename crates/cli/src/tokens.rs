@@ -29,12 +29,12 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List the tenant's live tokens, and when each was last used.
+    /// List the tenant's active tokens and when each was last used.
     List,
-    /// Create a token for the tenant. It is shown only once.
+    /// Create a token for the tenant. The token is shown only once.
     #[command(visible_alias = "create")]
     Make {
-        /// The name shown in lists and in the audit log.
+        /// The name to show in lists and in the audit log.
         #[arg(value_parser = name)]
         name: String,
         /// The token's role.
@@ -43,7 +43,7 @@ enum Verb {
         #[command(flatten)]
         options: Options,
     },
-    /// Change a token's expiry date, or its right to control lanes and actors.
+    /// Change when a token expires or whether it can control lanes and actors.
     #[command(mut_group("Options", |group| group.required(true)))]
     Set {
         /// The token's name.
@@ -51,17 +51,19 @@ enum Verb {
         #[command(flatten)]
         options: Options,
     },
-    /// Create a second token of the same name, tenant, role and settings. Both are valid until the older one is revoked.
+    /// Create a second token with the same name, tenant, role and settings.
+    ///
+    /// Both tokens are valid until you revoke the older one.
     Rotate {
         /// The token's name.
         name: String,
     },
-    /// Revoke every live token of a name.
+    /// Revoke every active token with a given name.
     #[command(visible_alias = "delete")]
     Revoke {
         /// The token's name.
         name: String,
-        /// Only the older of two.
+        /// Revoke only the older of the two tokens.
         #[arg(long)]
         older: bool,
     },
@@ -69,26 +71,27 @@ enum Verb {
 
 #[derive(Args)]
 struct Options {
-    /// May it control the lanes and actors that all tenants share? New operator and admin tokens may while only one tenant exists.
+    /// Whether the token can control the lanes and actors that all tenants share. New operator and admin tokens get
+    /// this permission by default as long as there's only one tenant.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
     shared_controls: Option<bool>,
-    /// When it expires: 2030-01-31 or 2030-01-31T12:00:00Z.
+    /// When the token expires, such as 2030-01-31 or 2030-01-31T12:00:00Z.
     #[arg(long, value_name = "TIME", value_parser = parse_expiry)]
     expires_at: Option<DateTime<Utc>>,
-    /// It never expires. This is the default for a new token.
+    /// Make the token valid indefinitely. This is the default for a new token.
     #[arg(long, conflicts_with = "expires_at")]
     no_expiry: bool,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
 enum RoleName {
-    /// The site's back end: submits, and reads its submissions.
+    /// For your site's backend, which submits programs and reads its submissions.
     Client,
-    /// Reads submissions and the service's state.
+    /// Can read submissions and the state of the service.
     Viewer,
-    /// A viewer who may also act.
+    /// Can do everything a viewer can, and also take action.
     Operator,
-    /// An operator who may also manage tokens.
+    /// Can do everything an operator can, and also manage tokens.
     Admin,
 }
 

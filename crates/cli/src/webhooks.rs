@@ -42,45 +42,57 @@ pub struct Arguments {
 enum Verb {
     /// List the endpoints with their state and lag.
     List,
-    /// Show one endpoint.
+    /// Show an endpoint.
     Show(Name),
-    /// Create an endpoint and print its secret. It gets the events from now on.
+    /// Create an endpoint and print its secret.
+    ///
+    /// The endpoint receives the events that happen after you create it.
     #[command(visible_alias = "make", mut_arg("url", |url| url.required(true)))]
     Create(Settings),
-    /// Change an endpoint.
+    /// Change an endpoint's settings.
     Set(Settings),
-    /// Delete an endpoint with its deliveries.
+    /// Delete an endpoint and its deliveries.
     Delete(Name),
-    /// Continue with the oldest pending delivery, without waiting for the next retry.
+    /// Resume sending, starting with the oldest pending delivery.
+    ///
+    /// The endpoint doesn't wait for its next scheduled retry.
     Enable(Name),
-    /// Stop sending. Events wait until retention deletes them.
+    /// Stop sending to an endpoint.
+    ///
+    /// Its events are held until their retention period ends.
     Disable(Name),
-    /// Add a secret and print it. Until the older ones expire, each request has a signature for each secret.
+    /// Add a new secret and print it.
+    ///
+    /// Until the older secrets expire, every request carries one signature per secret.
     Rotate {
         #[command(flatten)]
         endpoint: Name,
-        /// How long the older secrets keep signing; 0 ends them now.
+        /// How long to keep signing with the older secrets. Use 0 to expire them immediately.
         #[arg(long, default_value_t = OVERLAP_SECONDS, value_parser = clap::value_parser!(u32).range(..=i64::from(OVERLAP_SECONDS_MAX)))]
         overlap_seconds: u32,
     },
-    /// Have a running replica send a WebhookTest event, and print the result.
+    /// Send a WebhookTest event from a running replica and print the result.
     Test(Name),
-    /// List deliveries, the newest first. With --json, each has its last ten requests. --event and --position add the payload.
+    /// List deliveries, newest first.
+    ///
+    /// With --json, each delivery includes its last ten requests. To see the payload too, use --event or --position.
     Deliveries {
         #[command(flatten)]
         selection: Selection,
-        /// Only before this position, for the next page.
+        /// Only deliveries before this position. Use this option to get the next page.
         #[arg(long, value_name = "POSITION")]
         before: Option<i64>,
-        /// How many.
+        /// The maximum number of deliveries to show.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
     },
-    /// Send deliveries again with the same event ids. Needs at least one condition.
+    /// Resend deliveries with their original event IDs.
+    ///
+    /// You must specify at least one condition.
     Repeat {
         #[command(flatten)]
         selection: Selection,
-        /// Only count them, up to 100,000.
+        /// Count the matching deliveries, up to 100,000, without resending them.
         #[arg(long)]
         dry_run: bool,
     },
@@ -97,17 +109,20 @@ struct Name {
 struct Settings {
     #[command(flatten)]
     endpoint: Name,
-    /// Where events are sent. Set JUDGE_RELAY_WEBHOOK_ALLOW and JUDGE_RELAY_WEBHOOK_DENY here as for the service.
+    /// The URL to send events to. Set JUDGE_RELAY_WEBHOOK_ALLOW and JUDGE_RELAY_WEBHOOK_DENY to the same values for
+    /// this command as for the service.
     // No value parser: clap would print a refused URL, which may hold a password.
     #[arg(long)]
     url: Option<String>,
-    /// The types that it gets, comma-separated. A new endpoint has '*': every type but SubmissionJudging.
+    /// The event types to send, separated by commas. A new endpoint defaults to '*', which means every type except
+    /// SubmissionJudging.
     #[arg(long, value_delimiter = ',', value_name = "TYPES")]
     event_types: Option<Vec<String>>,
-    /// Include cases and compiler message in verdicts.
+    /// Include the cases and the compiler's message with each verdict.
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     details: Option<bool>,
-    /// The most requests that it gets at once, up to 100; `none`: only JUDGE_RELAY_WEBHOOK_CONCURRENCY applies.
+    /// The maximum number of concurrent requests to this endpoint, up to 100. With `none`, only
+    /// JUDGE_RELAY_WEBHOOK_CONCURRENCY applies.
     #[arg(long, value_name = "NUMBER|none", value_parser = cap)]
     concurrency_max: Option<Cap>,
 }
@@ -116,25 +131,25 @@ struct Settings {
 struct Selection {
     #[command(flatten)]
     endpoint: Name,
-    /// The one at this position.
+    /// Only the delivery at this position.
     #[arg(long)]
     position: Option<i64>,
-    /// Of the submissions that have all these words in their external id, user, problem or contest.
+    /// Only deliveries for submissions that have all of these words in their external ID, user, problem or contest.
     #[arg(long, value_name = "WORDS", value_parser = parse_search)]
     search: Option<String>,
-    /// Of this event.
+    /// Only deliveries of this event.
     #[arg(long, value_name = "ID")]
     event: Option<Uuid>,
-    /// Of this submission or other aggregate.
+    /// Only deliveries for this submission or other aggregate.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     aggregate: Option<String>,
-    /// In this state.
+    /// Only deliveries in this state.
     #[arg(long, value_parser = STATES)]
     state: Option<String>,
-    /// Of events logged at this time or later: 2030-01-31 or 2030-01-31T12:00:00Z.
+    /// Only deliveries of events logged at or after this time, such as 2030-01-31 or 2030-01-31T12:00:00Z.
     #[arg(long, value_name = "TIME", value_parser = values::time)]
     from: Option<DateTime<Utc>>,
-    /// Of events logged before this time.
+    /// Only deliveries of events logged before this time.
     #[arg(long, value_name = "TIME", value_parser = values::time)]
     to: Option<DateTime<Utc>>,
 }

@@ -47,25 +47,34 @@ pub fn known_variables() -> impl Iterator<Item = &'static Variable> {
 const REQUIRED: &[Variable] = &[
     required(
         "DATABASE_URL",
-        "PostgreSQL: postgres://user:password@host/database; takes several hosts, sslmode and sslrootcert",
+        "The PostgreSQL URL, such as postgres://user:password@host/database. It can include several hosts and the \
+         sslmode and sslrootcert parameters.",
     ),
     required(
         "REDIS_URL",
-        "Redis: redis://host:6379/0, rediss:// for verified TLS; with Sentinels redis+sentinel://host:26379,host:26379/name/0",
+        "The Redis URL, such as redis://host:6379/0. Use rediss:// for verified TLS, or \
+         redis+sentinel://host:26379,host:26379/name/0 for Sentinel.",
     ),
-    required("HENG_BASE_URL", "the judger or heng-controller, with its prefix: http://controller.judge.svc:8080/c/v1"),
+    required(
+        "HENG_BASE_URL",
+        "The URL of the judger or heng-controller, including its path prefix, such as \
+         http://controller.judge.svc:8080/c/v1.",
+    ),
     required(
         "HENG_AK",
-        "access key at the judge: the judger's own HENG_AK, or a key of heng-controller with the role user",
+        "The access key for the judge. Use the judger's own HENG_AK, or a heng-controller key that has the `user` \
+         role.",
     ),
-    required("HENG_SK", "secret key of that access key"),
+    required("HENG_SK", "The secret key that goes with HENG_AK."),
     required(
         "BASE_URL",
-        "the URL at which the judge reaches this service; its host is an IP address or a name with a dot",
+        "The URL that the judge uses to reach this service. The host must be an IP address or a name that contains a \
+         dot.",
     ),
     required(
         "JUDGE_RELAY_CALLBACK_KEYS",
-        "keys for callback URLs, as id:secret,id:secret; the first signs, all verify; secrets of 32 bytes or more",
+        "The keys for callback URLs, in the form id:secret,id:secret. The first key is used for signing, and all of \
+         them are used for verifying. Each secret must be at least 32 bytes long.",
     ),
 ];
 
@@ -73,265 +82,349 @@ const HTTP_SERVER: &[Variable] = &[
     optional(
         "JUDGE_RELAY_ADMIN_TOKEN",
         "",
-        "the environment's administrator token, 32 characters or more; during a rotation two, as new,old",
+        "The token for the environment's administrator, at least 32 characters long. While you're rotating it, list \
+         both tokens as new,old.",
     ),
-    optional("JUDGE_RELAY_ADMIN_TENANT", "default", "the tenant of that token"),
+    optional("JUDGE_RELAY_ADMIN_TENANT", "default", "The tenant that JUDGE_RELAY_ADMIN_TOKEN belongs to."),
     optional(
         "JUDGE_RELAY_SECURE_COOKIES",
         "false",
-        "mark the dashboard's cookie Secure even without X-Forwarded-Proto: https",
+        "Mark the dashboard's cookie as Secure even if the request doesn't have X-Forwarded-Proto: https.",
     ),
     optional(
         "JUDGE_RELAY_DASHBOARD_HOSTS",
         "",
-        "host names under which browsers open the dashboard, comma-separated; needed if a proxy changes the Host header",
+        "The host names that browsers use to open the dashboard, separated by commas. Set this if a proxy changes the \
+         Host header.",
     ),
     optional(
         "JUDGE_RELAY_LIVE_PAGES_PER_TOKEN",
         "32",
-        "dashboard pages with live updates for each token; further pages poll",
+        "How many dashboard pages can receive live updates per token. Additional pages fall back to polling.",
     ),
     optional(
         "JUDGE_RELAY_BODY_BYTES",
         "33554432",
-        "bytes of API request bodies in progress at once; one tenant gets at most half",
+        "The maximum total size of the API request bodies in progress at any one time. A single tenant can use up to \
+         half.",
     ),
-    optional("JUDGE_RELAY_BODY_TIMEOUT_MS", "30000", "longest wait for the body of an API request"),
+    optional("JUDGE_RELAY_BODY_TIMEOUT_MS", "30000", "How long to wait for the body of an API request."),
     optional(
         "JUDGE_RELAY_UPLOAD_BYTES",
         "268435456",
-        "largest zip of an uploaded problem; unpacked it may have four times as much",
+        "The maximum size of an uploaded problem's zip. Unpacked, it can be up to four times this size.",
     ),
     optional(
         "JUDGE_RELAY_ANONYMOUS_CONNECTIONS",
         "256",
-        "connections that have not authenticated after one second; beyond it the oldest is closed",
+        "The maximum number of connections that still haven't authenticated after one second. Above this limit, the \
+         oldest one is closed.",
     ),
     optional(
         "JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS",
         "10000",
-        "longest wait for the headers of a new connection, and for a body without a token",
+        "How long to wait for a new connection's headers, and for the body of a request that doesn't have a token.",
     ),
-    optional("JUDGE_RELAY_WAITS_MAX", "10000", "open long polls and live status streams; one tenant gets at most half"),
+    optional(
+        "JUDGE_RELAY_WAITS_MAX",
+        "10000",
+        "The maximum number of open long polls and live status streams. A single tenant can use up to half.",
+    ),
     optional(
         "JUDGE_RELAY_EVENT_DETAILS_BYTES",
         "20000",
-        "largest cases and compiler message that an event includes; larger ones become a link",
+        "The maximum size of the cases and compiler message in an event. If they're larger, the event contains a link \
+         instead.",
     ),
-    optional("JUDGE_RELAY_LISTEN", "0.0.0.0:8080", "address of the HTTP server; [::]:8080 takes IPv6 and IPv4"),
+    optional(
+        "JUDGE_RELAY_LISTEN",
+        "0.0.0.0:8080",
+        "The address that the HTTP server listens on. Use [::]:8080 to accept both IPv6 and IPv4.",
+    ),
     optional(
         "JUDGE_RELAY_PROBE_LISTEN",
         "",
-        "a second address for /healthz and /readyz, where they wait behind no other request",
+        "A second address for /healthz and /readyz, where probes don't have to wait behind other requests.",
     ),
-    optional("JUDGE_RELAY_HTTP_WORKERS", "2", "threads of the HTTP server"),
-    optional("JUDGE_RELAY_CALLBACK_CONCURRENCY", "512", "callbacks being read or applied at once"),
-    optional("JUDGE_RELAY_CALLBACK_BYTES", "134217728", "bytes of callback bodies being held at once"),
+    optional("JUDGE_RELAY_HTTP_WORKERS", "2", "The number of HTTP server threads."),
+    optional(
+        "JUDGE_RELAY_CALLBACK_CONCURRENCY",
+        "512",
+        "The maximum number of callbacks that are read or applied concurrently.",
+    ),
+    optional(
+        "JUDGE_RELAY_CALLBACK_BYTES",
+        "134217728",
+        "The maximum total size of the callback bodies held at any one time.",
+    ),
 ];
 
 const JUDGE: &[Variable] = &[
-    optional("HENG_CA_FILE", "", "PEM file of certificate authorities for the judge, beside the system's"),
-    optional("HENG_OBSERVER_AK", "", "second access key, role observer: shows the workers and finds lost jobs sooner"),
-    optional("HENG_OBSERVER_SK", "", "secret key of that access key"),
+    optional(
+        "HENG_CA_FILE",
+        "",
+        "A PEM file of certificate authorities to trust for the judge, in addition to the system's.",
+    ),
+    optional(
+        "HENG_OBSERVER_AK",
+        "",
+        "A second access key with the `observer` role. It lets the service show the workers and detect lost jobs \
+         sooner.",
+    ),
+    optional("HENG_OBSERVER_SK", "", "The secret key that goes with HENG_OBSERVER_AK."),
     optional(
         "HENG_ADDRESSES",
         "",
-        "judgers as host:port,host:port, to connect to instead of the host of HENG_BASE_URL; all but one stand by",
+        "The judgers to connect to instead of the host in HENG_BASE_URL, in the form host:port,host:port. One is \
+         active and the others are standbys.",
     ),
     optional(
         "HENG_SIGNED_PREFIX",
         "",
-        "the judge's own prefix, such as /c/v1, if a proxy rewrites the path of HENG_BASE_URL",
+        "The judge's own path prefix, such as /c/v1. Set this if a proxy rewrites the path in HENG_BASE_URL.",
     ),
     optional(
         "JUDGE_RELAY_RESERVE_MIN",
         "1",
-        "the limit on jobs that wait at the judge never falls below this; raise it if the judge has other clients",
+        "The service always allows at least this many jobs to wait at the judge. Raise this value if the judge has \
+         other clients.",
     ),
     optional(
         "JUDGE_RELAY_LOST_AFTER_MS",
         "80000",
-        "a job without a callback is lost this long after a later job started; capped at JUDGE_RELAY_DEADLINE_FLOOR_MS",
+        "If a job still hasn't had a callback this long after a later job started, it's considered lost. This value \
+         is capped at JUDGE_RELAY_DEADLINE_FLOOR_MS.",
     ),
     optional(
         "JUDGE_RELAY_IN_FLIGHT_CAP",
         "",
-        "most jobs at the judge, started or not, all replicas together; if unset, 512 or twice the judger's slots",
+        "The maximum number of jobs at the judge, whether running or waiting, across all replicas. Defaults to 512 or \
+         twice the judger's slot count, whichever is higher.",
     ),
     optional(
         "JUDGE_RELAY_CONTROLLER_TIMEOUT_MS",
         "5000",
-        "timeout for sending a job to the judge; it grows by up to 12 s while the judge answers slowly",
+        "The timeout for sending a job to the judge. It's extended by up to 12 seconds while the judge is responding \
+         slowly.",
     ),
     optional(
         "JUDGE_RELAY_CONTROLLER_CONCURRENCY",
         "64",
-        "POSTs in flight at once per replica; fewer while they are slow",
+        "The maximum number of concurrent POST requests from each replica to the judge. A replica sends fewer while \
+         the requests are slow.",
     ),
-    optional("JUDGE_RELAY_ATTEMPTS_MAX", "5", "failed attempts that count against a submission before it is parked"),
-    optional("JUDGE_RELAY_RETRY_BASE_MS", "2000", "longest wait before the first retry"),
-    optional("JUDGE_RELAY_RETRY_MAX_MS", "300000", "longest wait before any retry or probe"),
+    optional(
+        "JUDGE_RELAY_ATTEMPTS_MAX",
+        "5",
+        "How many failed attempts can count against a submission before it's parked.",
+    ),
+    optional("JUDGE_RELAY_RETRY_BASE_MS", "2000", "The maximum delay before the first retry."),
+    optional("JUDGE_RELAY_RETRY_MAX_MS", "300000", "The maximum delay before any retry or probe."),
     optional(
         "JUDGE_RELAY_STREAK_MAX",
         "3",
-        "submissions that must have system errors before these count as the workers' fault and cost no attempt",
+        "How many submissions must get system errors before the workers are blamed. From then on, these errors don't \
+         use up attempts.",
     ),
-    optional("JUDGE_RELAY_DEADLINE_FACTOR", "3", "judging may take the sum of the CPU limits times this"),
+    optional(
+        "JUDGE_RELAY_DEADLINE_FACTOR",
+        "3",
+        "The time allowed for judging a job, as a multiple of the sum of its CPU limits.",
+    ),
     optional(
         "JUDGE_RELAY_DEADLINE_QUEUE_MS",
         "600000",
-        "time added to a job's deadline for waiting in the judge's own queue",
+        "Extra time that's added to a job's deadline to allow for waiting in the judge's own queue.",
     ),
-    optional("JUDGE_RELAY_DEADLINE_FLOOR_MS", "120000", "shortest deadline of a job"),
-    optional("JUDGE_RELAY_DEADLINE_CEILING_MS", "7200000", "longest deadline of a job"),
+    optional("JUDGE_RELAY_DEADLINE_FLOOR_MS", "120000", "The minimum deadline for a job."),
+    optional("JUDGE_RELAY_DEADLINE_CEILING_MS", "7200000", "The maximum deadline for a job."),
 ];
 
 const STORES: &[Variable] = &[
-    optional("PGPASSWORD", "", "password for PostgreSQL, unless DATABASE_URL has one"),
+    optional("PGPASSWORD", "", "The PostgreSQL password to use if DATABASE_URL doesn't contain one."),
     optional(
         "JUDGE_RELAY_DATABASE_PASSWORD_FILE",
         "",
-        "file with the password for PostgreSQL, read for each new connection; it replaces any other password",
+        "A file that contains the PostgreSQL password. It's read for each new connection and overrides any other \
+         password.",
     ),
     optional(
         "JUDGE_RELAY_REDIS_PASSWORD_FILE",
         "",
-        "file with the password for Redis, read for each new connection; it replaces the one in REDIS_URL",
+        "A file that contains the Redis password. It's read for each new connection and overrides the password in \
+         REDIS_URL.",
     ),
     optional(
         "JUDGE_RELAY_ACCEPT_FSYNC_OFF",
         "false",
-        "log no error for PostgreSQL's fsync=off; for providers that make commits durable in another way",
+        "Don't log an error if PostgreSQL has fsync=off. Use this if your provider makes commits durable in some \
+         other way.",
     ),
-    optional("JUDGE_RELAY_DATABASE_CONNECTIONS", "20", "most connections of one replica to PostgreSQL; at least 7"),
+    optional(
+        "JUDGE_RELAY_DATABASE_CONNECTIONS",
+        "20",
+        "The maximum number of PostgreSQL connections per replica. It must be at least 7.",
+    ),
     optional(
         "JUDGE_RELAY_DATABASE_CA_FILE",
         "",
-        "PEM file of the certificate authorities to trust for PostgreSQL, unless the URL has sslrootcert",
+        "A PEM file of the certificate authorities to trust for PostgreSQL if the URL doesn't specify sslrootcert.",
     ),
     optional(
         "JUDGE_RELAY_REDIS_CA_FILE",
         "",
-        "PEM file of the certificate authorities to trust for Redis, unless the URL has sslrootcert",
+        "A PEM file of the certificate authorities to trust for Redis if the URL doesn't specify sslrootcert.",
     ),
-    optional("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}", "prefix of every Redis key"),
-    optional("JUDGE_RELAY_BATCH", "200", "most outbox rows or results that are handled together (1..500)"),
+    optional("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}", "The prefix of every Redis key."),
+    optional(
+        "JUDGE_RELAY_BATCH",
+        "200",
+        "The maximum number of outbox rows or results to process in one batch, from 1 to 500.",
+    ),
     optional(
         "JUDGE_RELAY_LEASE_MS",
         "10000",
-        "how long a replica may take to publish outbox rows before another one takes them",
+        "How long a replica has to publish outbox rows before another replica takes them over.",
     ),
     optional(
         "JUDGE_RELAY_DEDUP_TTL_MS",
         "600000",
-        "how long Redis remembers a published row, so that a repeat adds no second entry",
+        "How long Redis remembers a published row, so that publishing it again doesn't add a second entry.",
     ),
-    optional("JUDGE_RELAY_POLL_MS", "200", "interval between polls of the outbox; grows to 700 ms while it is empty"),
+    optional(
+        "JUDGE_RELAY_POLL_MS",
+        "200",
+        "How often to poll the outbox. The interval grows to 700 milliseconds while the outbox is empty.",
+    ),
     optional(
         "JUDGE_RELAY_RESCUES_MAX",
         "5",
-        "how often a job is sent again because a replica died while sending it; then the submission is parked",
+        "How many times a job can be resent because a replica died while sending it. After that, the submission is \
+         parked.",
     ),
     optional(
         "JUDGE_RELAY_DELIVERIES_MAX",
         "10",
-        "a submission is parked after it was taken over from dead replicas this many times in a row",
+        "How many times in a row a submission can be taken over from a dead replica before it's parked.",
     ),
-    optional("JUDGE_RELAY_SPILL_MAX", "50000", "results that may be buffered in Redis while PostgreSQL is unavailable"),
+    optional(
+        "JUDGE_RELAY_SPILL_MAX",
+        "50000",
+        "The maximum number of results to buffer in Redis while PostgreSQL is unavailable.",
+    ),
 ];
 
 const WEBHOOKS: &[Variable] = &[
     optional(
         "JUDGE_RELAY_WEBHOOK_ALLOW",
         "",
-        "addresses, ranges or groups that webhooks may go to, comma-separated: loopback,10.1.0.0/16",
+        "The addresses, ranges or groups that webhooks are allowed to reach, separated by commas, such as \
+         loopback,10.1.0.0/16.",
     ),
     optional(
         "JUDGE_RELAY_WEBHOOK_DENY",
         "",
-        "addresses, ranges or groups that webhooks must not go to, such as private",
+        "The addresses, ranges or groups that webhooks must not reach, such as `private`.",
     ),
     optional(
         "JUDGE_RELAY_WEBHOOK_CA_FILE",
         "",
-        "PEM file of authorities or self-signed certificates of webhook receivers, beside the system's",
+        "A PEM file of certificate authorities or self-signed certificates to trust for webhook receivers, in \
+         addition to the system's.",
     ),
-    optional("JUDGE_RELAY_WEBHOOK_TIMEOUT_MS", "15000", "longest time for one webhook request"),
+    optional("JUDGE_RELAY_WEBHOOK_TIMEOUT_MS", "15000", "The timeout for a single webhook request."),
     optional(
         "JUDGE_RELAY_WEBHOOK_CONCURRENCY",
         "16",
-        "most requests in flight for each endpoint, all replicas together",
+        "The maximum number of concurrent requests to each endpoint, across all replicas.",
     ),
     optional(
         "JUDGE_RELAY_WEBHOOK_ATTEMPTS_MAX",
         "10",
-        "failures of an event, while others succeed, before its delivery is parked",
+        "How many times an event can fail while other events are succeeding before its delivery is parked.",
     ),
     optional(
         "JUDGE_RELAY_WEBHOOK_RETRY_BASE_MS",
         "1000",
-        "longest wait before the first retry of a webhook; it doubles",
+        "The maximum delay before a webhook's first retry. It doubles with each retry after that.",
     ),
-    optional("JUDGE_RELAY_WEBHOOK_RETRY_MAX_MS", "300000", "longest wait before any retry of a webhook"),
+    optional("JUDGE_RELAY_WEBHOOK_RETRY_MAX_MS", "300000", "The maximum delay before any webhook retry."),
     optional(
         "JUDGE_RELAY_WEBHOOK_DISABLE_AFTER_MS",
         "432000000",
-        "an endpoint that accepts nothing for this long is disabled",
+        "Disable an endpoint if it hasn't accepted anything for this long.",
     ),
 ];
 
 const PROCESS: &[Variable] = &[
-    optional("JUDGE_RELAY_MIGRATE", "true", "apply pending migrations at start"),
-    optional(logging::FORMAT_VARIABLE, "text", "text, or json for one JSON object per line; for all commands"),
-    optional("JUDGE_RELAY_DRAIN_MS", "25000", "longest time between SIGTERM and exit"),
-    optional("JUDGE_RELAY_CLOCK_OFFSET_MS", "0", "shifts this process's clock, to test clock skew"),
+    optional("JUDGE_RELAY_MIGRATE", "true", "Apply pending migrations at startup."),
+    optional(
+        logging::FORMAT_VARIABLE,
+        "text",
+        "The log format, either `text` or `json` (one JSON object per line). It applies to all commands.",
+    ),
+    optional("JUDGE_RELAY_DRAIN_MS", "25000", "The maximum time that the process takes to exit after SIGTERM."),
+    optional("JUDGE_RELAY_CLOCK_OFFSET_MS", "0", "Shift this process's clock by this amount to test clock skew."),
     optional(
         "JUDGE_RELAY_STORE_TIMEOUT_FACTOR",
         "1",
-        "multiplies the main timeouts for PostgreSQL and Redis (1..20); for tests on a busy machine only",
+        "A multiplier from 1 to 20 for the main PostgreSQL and Redis timeouts. Use it only for tests on a busy \
+         machine.",
     ),
     optional(
         "JUDGE_RELAY_HANG_AFTER_MS",
         "60000",
-        "an actor that makes no progress for this long is restarted; one round of its work may take a third of it",
+        "Restart an actor if it hasn't made any progress for this long. A single iteration of its work can take up to \
+         a third of this time.",
     ),
     optional(
         "JUDGE_RELAY_DRILLS",
         "false",
-        "lets operators make actors of this process panic, stop or hang; for tests only",
+        "Let operators make this process's actors panic, stop or hang. Use this only for testing.",
     ),
 ];
 
 const RETENTION: &[Variable] = &[
-    optional("JUDGE_RELAY_EVENTS_AGE_MS", "604800000", "how long events stay in the events stream"),
+    optional("JUDGE_RELAY_EVENTS_AGE_MS", "604800000", "How long events stay in the events stream."),
     optional(
         "JUDGE_RELAY_OWN_STREAM_BYTES",
         "134217728",
-        "memory of the own-events stream at which appending pauses; 0: no such stream",
+        "Pause appending to the own-events stream when it uses this much memory. Use 0 to turn the stream off.",
     ),
     optional(
         "JUDGE_RELAY_EVENTS_RESEND_MS",
         "600000",
-        "after data loss in Redis, events up to this age are sent again; at most 90 % of JUDGE_RELAY_EVENTS_AGE_MS",
+        "After Redis loses data, resend events up to this age. The value is limited to 90% of \
+         JUDGE_RELAY_EVENTS_AGE_MS.",
     ),
-    optional("JUDGE_RELAY_KEEP_EVENTS_DAYS", "14", "days to keep an event in the event log, read or not; 0: for ever"),
-    optional(keep::HISTORY, "90", "days to keep the history of a finished submission; 0: for ever"),
-    optional(keep::REPORTS, "0", "days to keep the report of the current verdict; 0: as long as its submission"),
-    optional(keep::SUBMISSIONS, "0", "days to keep a finished submission; 0: for ever"),
-    optional(keep::ACTIONS, "365", "days to keep the audit log; 0: for ever"),
+    optional(
+        "JUDGE_RELAY_KEEP_EVENTS_DAYS",
+        "14",
+        "How many days to keep events in the event log, whether or not they've been read. Use 0 to keep them forever.",
+    ),
+    optional(keep::HISTORY, "90", "How many days to keep a finished submission's history. Use 0 to keep it forever."),
+    optional(
+        keep::REPORTS,
+        "0",
+        "How many days to keep the report for the current verdict. Use 0 to keep it as long as the submission.",
+    ),
+    optional(keep::SUBMISSIONS, "0", "How many days to keep finished submissions. Use 0 to keep them forever."),
+    optional(keep::ACTIONS, "365", "How many days to keep the audit log. Use 0 to keep it forever."),
     optional(
         "JUDGE_RELAY_ARCHIVE_DIRECTORY",
         "",
-        "existing directory to which expired history is written before its deletion",
+        "The directory that expired history is written to before it's deleted. The directory must already exist.",
     ),
     optional(
         "JUDGE_RELAY_DATABASE_DISK_BYTES",
         "0",
-        "size of PostgreSQL's disk, to estimate when it is full; 0: unknown",
+        "The size of PostgreSQL's disk, which is used to estimate when it will fill up. Use 0 if you don't know the \
+         size.",
     ),
     optional(
         "JUDGE_RELAY_DATABASE_DISK_PATH",
         "",
-        "a path on PostgreSQL's disk, to measure it if its size is not set; `up` sets it",
+        "A path on PostgreSQL's disk, which is used to measure the disk if you haven't set its size. `judge-relay up` \
+         sets this for you.",
     ),
 ];

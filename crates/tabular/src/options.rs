@@ -12,32 +12,34 @@ const HEADING: &str = "Reading the file";
 #[derive(Args, Clone, Debug, Default)]
 #[group(id = "tabular")]
 pub struct TableOptions {
-    /// The zone of times that have none: Asia/Shanghai, UTC, +08:00.
+    /// The time zone for times that don't specify one, such as Asia/Shanghai, UTC or +08:00.
     #[arg(long, value_name = "ZONE", allow_hyphen_values = true, help_heading = HEADING)]
     pub time_zone: Option<Zone>,
-    /// How to read dates such as 01/02/2024.
+    /// How to interpret dates such as 01/02/2024.
     #[arg(long, value_enum, value_name = "ORDER", help_heading = HEADING)]
     pub date_order: Option<DateOrder>,
-    /// Take a column from another header, as in user_id=author. NAME= ignores the column. Repeatable.
+    /// Read a column from a header with a different name, as in user_id=author. To ignore a column, use NAME= with
+    /// nothing after it. You can specify more than one.
     #[arg(long, value_name = "NAME=HEADER", value_parser = pair, help_heading = HEADING)]
     pub column: Vec<(String, String)>,
-    /// A value that means "none" in a column, as in contest_id=0. Repeatable.
+    /// A value that means "none" in a column, as in contest_id=0. You can specify more than one.
     #[arg(long, value_name = "NAME=VALUE", value_parser = pair, help_heading = HEADING)]
     pub none: Vec<(String, String)>,
-    /// The names of the columns, for a file without a header row.
+    /// The column names, if the file doesn't have a header row.
     #[arg(long, value_name = "NAME,…", value_delimiter = ',', help_heading = HEADING)]
     pub header: Vec<String>,
-    /// The meaning of status codes, as in 4=accepted,6=WA,0=pending. Overrides --status-codes.
+    /// What each status code means, as in 4=accepted,6=WA,0=pending. This overrides --status-codes.
     #[arg(long, value_name = "CODE=VERDICT,…", value_delimiter = ',', value_parser = status)]
     #[arg(allow_hyphen_values = true, help_heading = HEADING)]
     pub status: Vec<(String, Status)>,
-    /// Use the numeric status codes of this online judge.
+    /// Use this online judge's numeric status codes.
     #[arg(long, value_enum, value_name = "JUDGE", help_heading = HEADING)]
     pub status_codes: Option<StatusCodes>,
-    /// The encoding of a file without a byte order mark: utf-8, gbk, windows-1252, … [default: detected]
+    /// The encoding to use if the file doesn't have a byte order mark, such as utf-8, gbk or windows-1252 [default:
+    /// detected]
     #[arg(long, value_parser = encoding, help_heading = HEADING)]
     pub encoding: Option<&'static Encoding>,
-    /// The character between cells, or `tab` [default: detected]
+    /// The character that separates cells, or `tab` [default: detected]
     #[arg(long, value_parser = separator, help_heading = HEADING)]
     pub separator: Option<u8>,
     /// What a backslash in a cell means [default: detected]
@@ -46,7 +48,7 @@ pub struct TableOptions {
     /// What a quote at the start of a cell means [default: detected]
     #[arg(long, value_enum, help_heading = HEADING)]
     pub quotes: Option<Quotes>,
-    /// Accept ids that look like numbers that a spreadsheet has reformatted, such as 12.0 or 1.2E+15.
+    /// Accept IDs even if they look like numbers that a spreadsheet has reformatted, such as 12.0 or 1.2E+15.
     #[arg(long, help_heading = HEADING)]
     pub verbatim_ids: bool,
 }
@@ -65,25 +67,25 @@ pub enum DateOrder {
 /// The meaning of a backslash in delimited text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Escapes {
-    /// It is an ordinary character: CSV, spreadsheets, mysql --raw.
+    /// It's an ordinary character, as in CSV, spreadsheets and mysql --raw.
     None,
-    /// It escapes the next character: mysql -B, INTO OUTFILE, PostgreSQL's text format.
+    /// It escapes the next character, as in mysql -B, INTO OUTFILE and PostgreSQL's text format.
     Backslash,
 }
 
 /// The meaning of a double quote at the start of a cell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Quotes {
-    /// It is an ordinary character: mysql -B, psql, PostgreSQL's text format.
+    /// It's an ordinary character, as in mysql -B, psql and PostgreSQL's text format.
     None,
-    /// It encloses the cell, even if lines inside the cell look like rows.
+    /// It starts a quoted cell, even if lines inside the cell look like rows.
     Csv,
 }
 
 /// An online judge whose numeric status codes are built in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum StatusCodes {
-    /// Leverage: 0 is accepted, 1 wrong answer, and so on.
+    /// Leverage, where 0 is accepted, 1 is wrong answer, and so on.
     Leverage,
 }
 

@@ -9,11 +9,12 @@ use super::markdown::{escaped, sentences, table};
 const PLAIN_OPERATOR_COMMAND: &str = "instances";
 
 const INTRODUCTION: &str = "\
-Each command prints the same with `--help`. A second name after an option is an environment variable that can replace it.";
+You can also read about any command by running it with `--help`. If an environment variable is listed next to an option,
+you can set the variable instead of passing the option.";
 
 const OPERATOR_COMMANDS: &str = "\
-These commands need the database. With `judge-relay up`, set `JUDGE_RELAY_DATA` to its folder; otherwise set
-`DATABASE_URL`.";
+Operator commands need access to the database. If you use `judge-relay up`, set `JUDGE_RELAY_DATA` to its data folder.
+Otherwise, set `DATABASE_URL`. Unless its own section says otherwise, the following applies to each operator command.";
 
 pub fn blocks(mut program: Command) -> Vec<String> {
     // Names the subcommands in full, and gives them their parents' global options.
@@ -24,12 +25,12 @@ pub fn blocks(mut program: Command) -> Vec<String> {
     let mut blocks = vec![
         "# Commands".to_owned(),
         INTRODUCTION.to_owned(),
-        table(["command", "purpose"], subcommands(&program).map(summary)),
+        table(["Command", "Purpose"], subcommands(&program).map(summary)),
         "## Operator commands".to_owned(),
         OPERATOR_COMMANDS.to_owned(),
     ];
     blocks.extend(paragraphs(&after_help(common)));
-    blocks.push(table(["option", "meaning"], arguments(common).map(row)));
+    blocks.push(table(["Option", "Meaning"], arguments(common).map(row)));
     for command in subcommands(&program) {
         add_section(&mut blocks, "##", command, common);
     }
@@ -46,15 +47,16 @@ fn add_section(blocks: &mut Vec<String>, level: &str, command: &Command, common:
         let usage = command.clone().render_usage().to_string();
         blocks.push(format!("```text\n{}\n```", usage.trim_start_matches("Usage: ")));
         let own = arguments(command).filter(|argument| !is_common(argument));
-        blocks.push(table(["argument or option", "meaning"], own.map(row)));
+        blocks.push(table(["Argument or option", "Meaning"], own.map(row)));
         if arguments(command).any(|argument| is_common(&argument)) {
-            blocks.push("It is an [operator command](#operator-commands), and has their options too.".to_owned());
+            blocks
+                .push("This command also accepts the [options for operator commands](#operator-commands).".to_owned());
         }
     }
 
     let own_after_help = after_help(command).replace(&after_help(common), "");
     if command.get_name() == "serve" {
-        blocks.push("[Configuration](configuration.md) lists the variables.".to_owned());
+        blocks.push("The [Configuration](configuration.md) page lists the variables.".to_owned());
         let (_, exit_codes) = own_after_help.rsplit_once("\n\n").expect("a last paragraph");
         blocks.push(escaped(exit_codes));
     } else {

@@ -11,10 +11,10 @@ pub fn with_new_tables(page: &str) -> String {
         let heading = format!("## {}", group.subject);
         let section = blocks.iter_mut().skip_while(|block| **block != heading).skip(1);
         let mut section = section.take_while(|block| !block.starts_with("## "));
-        let Some(old) = section.find(|block| block.starts_with("| variable |")) else {
-            panic!("the page needs the heading {heading:?}, and below it a line that begins with \"| variable |\"");
+        let Some(old) = section.find(|block| block.starts_with("| Variable |")) else {
+            panic!("the page needs the heading {heading:?}, and below it a line that begins with \"| Variable |\"");
         };
-        *old = table(["variable", "default", "meaning"], group.variables.iter().map(row));
+        *old = table(["Variable", "Default", "Meaning"], group.variables.iter().map(row));
     }
     blocks.join("\n\n") + "\n"
 }

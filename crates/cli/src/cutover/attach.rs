@@ -18,7 +18,8 @@ const EXAMPLES: usize = 10;
 
 #[derive(Args)]
 pub(super) struct Attach {
-    /// As for `submissions import`, but it needs only verdict, and external_id or idempotency_key. - reads standard input.
+    /// The file of verdicts, or `-` for standard input. The format is the same as for `submissions import`, but the
+    /// only required columns are verdict and either external_id or idempotency_key.
     file: PathBuf,
     #[command(flatten)]
     options: TableOptions,

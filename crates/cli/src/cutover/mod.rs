@@ -20,8 +20,11 @@ use judge_relay_store::cutover::{self as store, CutoverRule};
 use super::operation::{CommandOutput, Operation, refused, time};
 use crate::values::with_midnight;
 
-const HELP: &str = "Works on the database directly. Changes of the rule, cancelled keys and rollbacks are in the audit log.\n\n\
-                    Exit codes: 0 done, 1 something was refused or is incomplete, 2 invalid command line.";
+const HELP: &str = "\
+This command works directly on the database. Rule changes, canceled keys and rollbacks are recorded in the audit \
+log.
+
+Exit codes: 0 on success, 1 if something was rejected or is incomplete, 2 if the command line is invalid.";
 
 const REMOVES_WATERMARK: &str = "without the watermark, submissions are live at once. Add --percent to confirm that, \
                                  or call the cutover off with";
@@ -38,29 +41,36 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Show which new submissions are live, and which failing case decides a verdict.
+    /// Show which new submissions are live and which failing case decides the verdict.
     Show,
-    /// Make all new submissions shadows. Open live submissions are still judged.
+    /// Treat all new submissions as shadows.
+    ///
+    /// A shadow is judged only as a trial. Live submissions that are already open are still judged.
     Shadow,
-    /// Change which new submissions are live. Conditions that you leave out stay.
+    /// Change which new submissions are live.
+    ///
+    /// Any conditions that you don't specify keep their current values.
     Set(Conditions),
-    /// Choose which failing case decides the verdict of new results.
+    /// Choose which failing case decides the verdict in new results.
     VerdictOrder {
-        /// `first`, `leverage`, or verdicts with commas, the highest first: runtime_error,wrong_answer.
+        /// `first`, `leverage`, or a comma-separated list of verdicts with the highest priority first, such as
+        /// runtime_error,wrong_answer.
         #[arg(value_parser = |text: &str| store::parse_order(&text.split(',').collect::<Vec<_>>()).map(|_| text.to_owned()))]
         order: String,
     },
-    /// Attach the old pipeline's verdicts to shadow submissions, from CSV or JSON Lines.
+    /// Attach the old pipeline's verdicts to shadow submissions from a CSV or JSON Lines file.
     Attach(attach::Attach),
-    /// Compare shadow submissions with the old pipeline's verdicts, and list every difference.
+    /// Compare shadow submissions with the old pipeline's verdicts and list every difference.
     Report(report::ReportOptions),
-    /// Cancel an idempotency key and its open submission, even if the key has not arrived.
+    /// Cancel an idempotency key and its open submission.
+    ///
+    /// This works even if a submission with the key hasn't arrived yet.
     CancelKey {
-        /// The key.
+        /// The idempotency key to cancel.
         #[arg(value_parser = |key: &str| key_problem(key).map_or_else(|| Ok(key.to_owned()), Err))]
         key: String,
     },
-    /// Make all new submissions shadows, cancel the open live ones, and list them.
+    /// Treat all new submissions as shadows, then cancel and list the open live ones.
     Rollback(rollback::Rollback),
 }
 
@@ -74,16 +84,19 @@ fn watermark(text: &str) -> Result<Watermark, &'static str> {
 #[derive(Args)]
 #[group(required = true, multiple = true)]
 struct Conditions {
-    /// Submissions before this time are shadows, whatever their contest and user. If nothing else is live, it sets --percent 100.
+    /// Treat submissions made before this time as shadows, regardless of their contest and user. If all submissions
+    /// were shadows until now, using this option by itself also sets --percent to 100.
     #[arg(long, value_name = "TIME|none", value_parser = watermark)]
     live_from: Option<Watermark>,
-    /// A contest that is live for all users. Repeat it for several; they replace the list.
+    /// Make this contest live for all users. Repeat the option for several contests. The contests that you specify
+    /// replace the current list.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     contest: Vec<String>,
-    /// Empty the list of contests.
+    /// Clear the list of live contests.
     #[arg(long, conflicts_with = "contest")]
     no_contests: bool,
-    /// The percentage of users whose other submissions are live. Raising it only adds users.
+    /// The percentage of users whose submissions are live outside the listed contests. Raising it adds users and never
+    /// removes any.
     #[arg(long, value_parser = clap::value_parser!(i32).range(0..=100))]
     percent: Option<i32>,
 }

@@ -37,16 +37,17 @@ const CSV_FIELDS: &[&str] = &[
 
 #[derive(Args)]
 pub(super) struct ReportOptions {
-    /// Submitted at or after this time, such as 2030-01-31 or 2030-01-31T20:00:00+08:00.
+    /// Only submissions made at or after this time, such as 2030-01-31 or 2030-01-31T20:00:00+08:00.
     #[arg(long, value_name = "TIME", value_parser = |text: &str| parse_time(&with_midnight(text)))]
     from: Option<DateTime<Utc>>,
-    /// Submitted before this time.
+    /// Only submissions made before this time.
     #[arg(long, value_name = "TIME", value_parser = |text: &str| parse_time(&with_midnight(text)))]
     to: Option<DateTime<Utc>>,
-    /// Only this problem.
+    /// Only submissions for this problem.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     problem: Option<String>,
-    /// Write the differences, with all their fields, to this new file instead of the terminal; - is standard output.
+    /// Write the differences, with all their fields, to this new file instead of the terminal. Use `-` for standard
+    /// output.
     #[arg(long, value_name = "FILE")]
     csv: Option<PathBuf>,
 }

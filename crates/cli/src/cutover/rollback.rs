@@ -34,10 +34,11 @@ const EMPTY_EXPORT: &str = "the file of --old-open has no rows. Unless the old p
 
 #[derive(Args)]
 pub(super) struct Rollback {
-    /// An export of the submissions in the old pipeline's queues, with a column external_id or idempotency_key.
+    /// An export of the submissions that are in the old pipeline's queues. It needs an external_id or idempotency_key
+    /// column.
     #[arg(long, value_name = "FILE")]
     old_open: Option<PathBuf>,
-    /// Also write the list to this new file; - is standard output.
+    /// Also write the list to this new file. Use `-` for standard output.
     #[arg(long, value_name = "FILE")]
     csv: Option<PathBuf>,
     /// How long to wait for open transactions that have called enqueue().

@@ -17,18 +17,19 @@ use crate::output::write_new;
 
 #[derive(Args)]
 pub(super) struct LimitArguments {
-    /// The problem's id.
+    /// The problem's ID.
     id: String,
-    /// Processor time for one case, from 200 to 60000.
+    /// The CPU time limit per case, from 200 to 60000.
     #[arg(long, value_name = "MS")]
     time_limit_ms: Option<i32>,
-    /// From 4 to 2048.
+    /// The memory limit, from 4 to 2048.
     #[arg(long, value_name = "MIB")]
     memory_limit_mib: Option<i32>,
-    /// From 4 to 128.
+    /// The output limit, from 4 to 128.
     #[arg(long, value_name = "MIB")]
     output_limit_mib: Option<i32>,
-    /// All factors of the time limit by language, such as java=2,python=3.5. An empty text removes them.
+    /// Time limit multipliers by language, such as java=2,python=3.5. This list replaces all existing multipliers. Pass
+    /// an empty string to remove them.
     #[arg(long, value_name = "FACTORS")]
     time_factors: Option<String>,
 }

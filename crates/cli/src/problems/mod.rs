@@ -25,64 +25,78 @@ pub struct Arguments {
 
 #[derive(Args)]
 struct VersionArguments {
-    /// The problem's id.
+    /// The problem's ID.
     id: String,
-    /// The version's number. Default: the current one.
+    /// The version number. Defaults to the current version.
     #[arg(long, value_name = "NUMBER")]
     number: Option<i32>,
 }
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Store a folder or zip as the next version of a problem. The same content and options again change nothing.
+    /// Upload a folder or zip as the next version of a problem.
     ///
-    /// It takes an ICPC, Polygon, Hydro, CMS or IOI package, or pairs such as 1.in with 1.out or 1.ans. Options win
-    /// over the package, and are not inherited from the previous version without --keep-options. While a judger runs, it
-    /// then compiles the checker or interactor; a failure is a warning.
+    /// You can upload an ICPC, Polygon, Hydro, CMS or IOI package, or plain pairs of files, such as 1.in with 1.out or
+    /// 1.ans. Uploading the same content with the same options again doesn't change anything.
+    ///
+    /// Options override the package's settings. They don't carry over from the previous version unless you use
+    /// --keep-options.
+    ///
+    /// If a judger is running, it compiles the checker or interactor after the upload. A failure to compile is reported
+    /// as a warning.
     #[command(visible_alias = "create")]
     Upload(Box<upload::Arguments>),
     /// List the problems with their current versions.
     List {
-        /// Only those with all these words in their id or name.
+        /// Only problems that have all of these words in their ID or name.
         #[arg(long, value_name = "WORDS")]
         search: Option<String>,
     },
-    /// Show a problem: limits, cases, changes, versions, and how many verdicts come from older versions.
+    /// Show a problem's limits, cases, changes and versions.
+    ///
+    /// The output also shows how many verdicts came from older versions.
     Show(VersionArguments),
-    /// Show the input and the answer of a case, up to 64 KiB of each.
+    /// Show a case's input and expected output, up to 64 KiB of each.
     Case {
         #[command(flatten)]
         version: VersionArguments,
-        /// The case's name, or else its number from 1.
+        /// The case's name or, if no name matches, its number, counting from 1.
         case: String,
     },
-    /// Write a version as a zip that uploads to the same problem, without options.
+    /// Download a version as a zip.
+    ///
+    /// Uploading this zip without any options recreates the same problem.
     Download {
         #[command(flatten)]
         version: VersionArguments,
-        /// A file that does not exist yet, or - for standard output. Default: a name such as sum-v2.zip.
+        /// The file to create, or `-` for standard output. The file must not exist yet. Defaults to a name such as
+        /// sum-v2.zip.
         zip: Option<PathBuf>,
     },
-    /// Store the current version with other limits as the next one.
+    /// Change a problem's limits, saving the result as a new version.
     Set(manage::LimitArguments),
-    /// Store a copy of an earlier version as the next one.
+    /// Restore an earlier version by copying it to a new version.
     Restore {
-        /// The problem's id.
+        /// The problem's ID.
         id: String,
-        /// The number of the earlier version.
+        /// The number of the version to restore.
         number: i32,
     },
-    /// Delete all versions of a problem for good. Its submissions keep their verdicts and scores, but cannot be rejudged.
+    /// Permanently delete all versions of a problem.
     ///
-    /// It is refused while submissions are open or parked, or a rejudge batch is unfinished.
+    /// The problem's submissions keep their verdicts and scores, but you can no longer rejudge them. You can't delete a
+    /// problem while it has open or parked submissions or an unfinished rejudge batch.
     Delete {
-        /// The problem's id.
+        /// The problem's ID.
         id: String,
     },
-    /// Judge the solutions that came with a problem, and compare each verdict with its label. Derive a missing time limit.
+    /// Check that the solutions included with a problem get their expected verdicts.
     ///
-    /// It needs a running replica and a judge. Nothing is counted, and there are no events. It exits with 1 if a verdict differs
-    /// or is missing, or if there is no solution to judge.
+    /// This command judges each solution and compares the verdict with the solution's label. If the problem is missing
+    /// a time limit, the command also derives one. It needs a running replica and a judge. The solutions aren't counted
+    /// and don't produce events.
+    ///
+    /// The exit code is 1 if a verdict is different or missing, or if there aren't any solutions to judge.
     Verify(verify::Arguments),
 }
 

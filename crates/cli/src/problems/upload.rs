@@ -18,87 +18,97 @@ use crate::operation::{CommandOutput, refused};
 
 #[derive(Args)]
 pub(super) struct Arguments {
-    /// The problem's id, which submissions name.
+    /// The ID that submissions use to refer to the problem.
     id: String,
-    /// Its files.
+    /// The folder or zip that contains the problem's files.
     #[arg(value_name = "FOLDER_OR_ZIP")]
     path: PathBuf,
-    /// Processor time for one case, from 200 to 60000. Default: the package's, else 2000.
+    /// The CPU time limit per case, from 200 to 60000. Defaults to the package's limit, or 2000 if there isn't one.
     #[arg(long, value_name = "MS")]
     time_limit_ms: Option<u32>,
-    /// From 4 to 2048. Default: the package's, else 2048 for an ICPC package and 256 for pairs.
+    /// The memory limit, from 4 to 2048. Defaults to the package's limit. If there isn't one, the default is 2048 for
+    /// an ICPC package and 256 for pairs of files.
     #[arg(long, value_name = "MIB")]
     memory_limit_mib: Option<u32>,
-    /// From 4 to 128. Default: the package's, else 8 for an ICPC package and 64 otherwise, or twice the largest answer.
+    /// The output limit, from 4 to 128. Defaults to the package's limit. If there isn't one, the default is 8 for an
+    /// ICPC package and 64 otherwise, or twice the size of the largest expected output if that's more.
     #[arg(long, value_name = "MIB")]
     output_limit_mib: Option<u32>,
-    /// Factors of the time limit by language, such as java=2,python=3.5.
+    /// Time limit multipliers by language, such as java=2,python=3.5.
     #[arg(long, value_name = "FACTORS")]
     time_factors: Option<String>,
-    /// Run all cases, or with fuse those up to the first that fails. Default: fuse for a package, all for pairs.
+    /// Which cases to run: `all` runs every case, and `fuse` stops at the first one that fails. Defaults to `fuse` for
+    /// a package and `all` for pairs of files.
     #[arg(long, value_parser = one_of::<Policy>(&Policy::ALL.map(Policy::as_str)))]
     policy: Option<Policy>,
-    /// Compare the output by these rules. Default: the package's way, and heng for pairs.
+    /// The rules for comparing a program's output with the expected output. Defaults to the package's rules, or `heng`
+    /// for pairs of files.
     #[arg(long, value_parser = one_of::<Convention>(&["heng", "icpc", "cms"]))]
     comparison: Option<Convention>,
-    /// A checker's source: a path among the uploaded files, or a file of this machine.
+    /// The checker's source file. This can be a path within the upload or a file on this machine.
     #[arg(long, value_name = "FILE")]
     checker: Option<String>,
-    /// An interactor's source, likewise. With --checker, that judges the file which the interactor writes.
+    /// The interactor's source file. This can be a path within the upload or a file on this machine. If you also use
+    /// --checker, the checker judges the file that the interactor writes.
     #[arg(long, value_name = "FILE")]
     interactor: Option<String>,
-    /// How that checker or interactor is called. Default: testlib with testlib.h, cms with the IOI's, else heng.
+    /// The calling convention of that checker or interactor. Defaults to `testlib` if it uses testlib.h, `cms` if it
+    /// uses the IOI's version of testlib.h, and `heng` otherwise.
     #[arg(long, value_parser = one_of::<Convention>(&Convention::ALL.map(Convention::as_str)))]
     convention: Option<Convention>,
-    /// Arguments of the ICPC comparison or validator, such as 'float_tolerance 1e-6'.
+    /// Arguments for the ICPC output comparison or validator, such as 'float_tolerance 1e-6'.
     #[arg(long, value_name = "WORDS", allow_hyphen_values = true)]
     arguments: Option<String>,
-    /// Keep the test data byte for byte. Default: text files lose a byte order mark, and CRLF becomes LF.
+    /// Keep the test data byte for byte. By default, the upload removes byte order marks from text files and converts
+    /// CRLF to LF.
     #[arg(long)]
     keep_bytes: bool,
-    /// Do not compare the file that a testlib interactor writes with the answer.
+    /// Don't compare the file that a testlib interactor writes with the expected output.
     #[arg(long)]
     ignore_interactor_file: bool,
-    /// How the files are arranged; pairs ignores all files of settings. Default: what the files show.
+    /// How the files are arranged. With `pairs`, all settings files are ignored. By default, the layout is detected
+    /// from the files.
     #[arg(long, value_parser = one_of::<Layout>(&Layout::ALL.map(Layout::as_str)))]
     layout: Option<Layout>,
-    /// The problem's title. Default: the package's.
+    /// The problem's title. Defaults to the title in the package.
     #[arg(long, value_name = "TEXT")]
     name: Option<String>,
-    /// The cases whose data submitters may see, such as '1,2,small/*', or none. Default: the package's, or those whose
-    /// name or folder begins with "sample".
+    /// The cases whose data submitters are allowed to see, such as '1,2,small/*', or `none`. Defaults to the package's
+    /// samples, or the cases whose name or folder starts with "sample".
     #[arg(long, value_name = "CASES")]
     samples: Option<String>,
-    /// Submitters may see the data of all cases.
+    /// Let submitters see the data for all cases.
     #[arg(long)]
     open: bool,
-    /// 100 gives each case a share, 'easy/*=30,hard/*=70' makes groups that count only as a whole, and none makes the
-    /// problem pass-fail. Default: the package's.
+    /// How to award points. A total such as 100 is shared among the cases. A list such as 'easy/*=30,hard/*=70' creates
+    /// all-or-nothing groups. With `none`, the problem is pass-fail. Defaults to the package's scoring.
     #[arg(long)]
     points: Option<String>,
-    /// Which numbers the checker or interactor reports. For testlib, fraction, percent or points is the unit of quitp.
-    /// Default: the package's, and pc_only or icpc for pairs with points.
+    /// What kind of number the checker or interactor reports. For testlib, choose `fraction`, `percent` or `points` to
+    /// set the unit of quitp. Defaults to the package's setting, or to `pc_only` or `icpc` for pairs of files with
+    /// points.
     #[arg(long, value_name = "UNIT")]
     #[arg(value_parser = one_of::<CheckerPoints>(&CheckerPoints::ALL.map(CheckerPoints::as_str)))]
     checker_points: Option<CheckerPoints>,
-    /// The languages that submissions may have, such as c,cpp, or all. Default: the package's. With drivers, only their
-    /// languages are possible.
+    /// The languages that submissions can use, such as c,cpp, or `all`. Defaults to the package's languages. If the
+    /// problem has drivers, submissions are limited to the drivers' languages.
     #[arg(long, value_name = "NAMES")]
     languages: Option<String>,
-    /// The name of the submission's file beside included files, without extension. Default: solution, or the name of a
-    /// CMS task.
+    /// The file name, without an extension, under which a submission is saved alongside the problem's included files.
+    /// Defaults to `solution`, or to the task's name for a CMS task.
     #[arg(long, value_name = "NAME")]
     submission_name: Option<String>,
-    /// Runs get the included files, and can print them. Default: true for pairs, false for a package.
+    /// Make the problem's included files available to runs, which can then print them. Defaults to true for pairs of
+    /// files and false for a package.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     include_in_runs: Option<bool>,
-    /// Take the options that are not given from the current version.
+    /// Use the current version's values for any options that you don't specify.
     #[arg(long)]
     keep_options: bool,
-    /// Only show the warnings and changes.
+    /// Show the warnings and changes, without storing anything.
     #[arg(long)]
     dry_run: bool,
-    /// The largest size of the test data as a zip; unpacked it may have four times as much.
+    /// The maximum size of the zipped test data. Unpacked, it can be up to four times this size.
     #[arg(long, value_name = "BYTES", env = "JUDGE_RELAY_UPLOAD_BYTES", default_value_t = 256 << 20,
           value_parser = clap::value_parser!(u64).range(1 << 20..=2 << 30))]
     upload_bytes: u64,

@@ -17,21 +17,21 @@ const COMPILE_WAIT: Duration = Duration::from_secs(45);
 
 #[derive(Args)]
 pub(super) struct Arguments {
-    /// The problem's id.
+    /// The problem's ID.
     id: String,
-    /// The lane in which the solutions wait.
+    /// The lane to queue the solutions in.
     #[arg(long, default_value = verify::DEFAULT_LANE)]
     lane: String,
-    /// The longest wait for all verdicts.
+    /// How long to wait for all the verdicts.
     #[arg(long, value_name = "SECONDS", default_value_t = verify::DEFAULT_TIMEOUT_SECONDS.unsigned_abs().into())]
     timeout: u64,
-    /// If the time limit is a guess, store the one that follows from the accepted solutions as a new version.
+    /// If the current time limit is only a guess, derive one from the accepted solutions and save it in a new version.
     #[arg(long)]
     store_time_limit: bool,
-    /// Run all solutions in Python with PyPy, as most authors of ICPC packages do.
+    /// Run all Python solutions with PyPy, as most authors of ICPC packages do.
     #[arg(long)]
     pypy: bool,
-    /// Stop the problem's unfinished verifications, instead of starting one.
+    /// Stop the problem's unfinished verifications instead of starting a new one.
     #[arg(long, conflicts_with_all = ["lane", "timeout", "store_time_limit", "pypy"])]
     stop: bool,
 }

@@ -19,7 +19,10 @@ use super::conditions::named;
 use super::operation::{CommandOutput, Operation, table};
 use super::values;
 
-const HELP: &str = "Reads the database directly.\n\nExit codes: 0 done, 1 refused, 2 invalid command line.";
+const HELP: &str = "\
+This command reads directly from the database.
+
+Exit codes: 0 on success, 1 if the request was rejected, 2 if the command line is invalid.";
 const LEGEND: &str = "A cell has the best score, or whether the problem is solved. (2): two attempts\n\
     before that result, without compile errors. *: a submission is still unjudged.";
 
@@ -33,25 +36,28 @@ pub struct Arguments {
     /// Count only submissions in this course.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     course: Option<String>,
-    /// Only this problem.
+    /// Show only this problem.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     problem: Option<String>,
-    /// Only this user.
+    /// Show only this user.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     user: Option<String>,
-    /// Count only what arrived before this time: 2030-01-31T20:00:00+08:00. A date means its beginning in UTC.
+    /// Count only submissions that arrived before this time, such as 2030-01-31T20:00:00+08:00. A date without a time
+    /// means the start of that day in UTC.
     #[arg(long, visible_alias = "deadline", value_name = "TIME", value_parser = values::time)]
     to: Option<DateTime<Utc>>,
-    /// Also count what arrived after the deadline, if its request had a `submitted_at` before it.
+    /// Also count submissions that arrived after the deadline if the `submitted_at` in their request is before it.
     #[arg(long)]
     trust_submitted_at: bool,
-    /// Write the table to this file for spreadsheets, instead of printing it; - is standard output.
+    /// Write the table to this CSV file for use in a spreadsheet, instead of printing it. Use `-` for standard output.
     #[arg(long, value_name = "FILE")]
     csv: Option<PathBuf>,
-    /// Write the CSV with semicolons and decimal commas, as spreadsheets in German, French and other languages expect.
+    /// Use semicolons and decimal commas in the CSV file, as spreadsheets in German, French and some other languages
+    /// expect.
     #[arg(long, requires = "csv")]
     decimal_comma: bool,
-    /// Write a text file for each user into this folder: points, the compiler's message and the public cases.
+    /// Write a text file for each user to this folder, containing the user's points, the compiler's message and the
+    /// public cases.
     #[arg(long, value_name = "FOLDER")]
     feedback: Option<PathBuf>,
     #[command(flatten)]

@@ -18,17 +18,17 @@ const LANES: usize = 16;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Axis {
-    /// Submissions that wait in PostgreSQL.
+    /// The number of submissions waiting in PostgreSQL.
     Backlog,
-    /// Size of a submission's source.
+    /// The size of a submission's source code.
     Payload,
-    /// Rows per claim, script call and transaction.
+    /// The number of rows per claim, script call and transaction.
     Batch,
-    /// Replicas of the service, all on this machine.
+    /// The number of service replicas, all running on this machine.
     Replicas,
-    /// Lanes that are in use.
+    /// The number of lanes in use.
     Lanes,
-    /// Cases of a submission and of its result.
+    /// The number of cases in a submission and its result.
     Cases,
 }
 

@@ -55,39 +55,39 @@ const CONTROLLER_CALLBACKS_PER_SECOND: f64 = 425.0;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum BenchPart {
-    /// How fast committed events leave PostgreSQL for their stream.
+    /// How fast committed events move from PostgreSQL to their stream.
     Relay,
     /// How fast stream entries become jobs at the judge.
     Dispatch,
-    /// How fast callbacks are answered, and how soon at heng-controller's pace.
+    /// How fast callbacks are handled, and their latency at heng-controller's pace.
     Callbacks,
-    /// How fast results take effect, without HTTP.
+    /// How fast results are applied, without HTTP.
     Apply,
-    /// How fast submissions are accepted, one by one and in batches.
+    /// How fast submissions are accepted, individually and in batches.
     Submit,
-    /// How fast submissions are taken while 2,000 long polls are open.
+    /// How fast submissions are accepted while 2,000 long polls are open.
     Waits,
-    /// What `publish()` costs beside a plain insert.
+    /// What `publish()` costs compared with a plain insert.
     Publish,
-    /// Speed and peak memory of `submissions import`.
+    /// The speed and peak memory use of `submissions import`.
     Import,
-    /// How fast submissions get their verdict, under load.
+    /// How fast submissions get their verdicts under load.
     EndToEnd,
     /// How fast real programs are judged through the service and the judger.
     Judger,
-    /// How many slots of stand-in sandboxes one judger keeps busy, and what a case or a contest costs it.
+    /// How many slots one judger can keep busy in simulated sandboxes, and what a case or a contest costs the judger.
     Slots,
-    /// The latency of one submission on an idle system.
+    /// The latency of a single submission on an idle system.
     IdleLatency,
-    /// The cost of an idle replica.
+    /// The resources that an idle replica uses.
     Idle,
-    /// Memory of a replica with many jobs at the judge.
+    /// The memory use of a replica that has many jobs at the judge.
     Memory,
-    /// How fast claims and effects are in full tables.
+    /// How fast rows are claimed and results are applied when the tables are full.
     Backlog,
-    /// Throughput while a long transaction is open, and the time to recover.
+    /// The throughput while a long transaction is open, and the time it takes to recover.
     Bloat,
-    /// The latency of dashboard pages with many submissions.
+    /// The latency of dashboard pages when there are many submissions.
     #[value(name = "desk")]
     #[serde(rename = "desk")]
     Dashboard,

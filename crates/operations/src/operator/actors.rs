@@ -34,12 +34,12 @@ command! {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum InjectedFailure {
-    /// It panics.
+    /// The actor panics.
     #[default]
     Panic,
-    /// It stops itself.
+    /// The actor stops itself.
     Stop,
-    /// It hangs, which is detected after JUDGE_RELAY_HANG_AFTER_MS.
+    /// The actor hangs until this is detected, after JUDGE_RELAY_HANG_AFTER_MS.
     Hang,
 }
 

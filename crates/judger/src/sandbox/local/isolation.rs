@@ -7,11 +7,11 @@ use clap::ValueEnum;
 /// How the local sandbox isolates programs. The limits and their measurement are the same for all.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Isolation {
-    /// Needs bubblewrap and user namespaces
+    /// Requires bubblewrap and user namespaces
     Bubblewrap,
-    /// Landlock with seccomp; needs Linux 5.13
+    /// Uses Landlock and seccomp, and requires Linux 5.13 or later
     Landlock,
-    /// Resource limits only: a program can do whatever the judger's user can
+    /// Applies only resource limits, so a program can do anything that the judger's user can
     None,
 }
 

@@ -27,11 +27,11 @@ const SLOTS_MAX: usize = 256;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum SlotsWorkload {
-    /// Tiny files and cases of 0.1 s.
+    /// Tiny files, with cases that take 0.1 seconds.
     ShortCases,
-    /// Tiny files and cases of about 5 s.
+    /// Tiny files, with cases that take about 5 seconds.
     LongCases,
-    /// Twelve problems of 20 to 200 MB, for one minute in each round.
+    /// Twelve problems of 20 to 200 MB, judged for one minute per round.
     Contest,
 }
 

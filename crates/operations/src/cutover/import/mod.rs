@@ -46,24 +46,28 @@ const SUMMED_ROWS: u64 = 20_000;
 /// The options of an import.
 #[derive(Args, Clone, Debug)]
 pub struct ImportOptions {
-    /// Check every row against the database and report, but change nothing.
+    /// Check every row against the database and print the report, without changing anything.
     #[arg(long)]
     dry_run: bool,
-    /// Add or replace the verdict, score, time, memory, source and request of earlier imports, unless rejudged here.
+    /// Add or replace the verdict, score, time, memory, source and request of submissions that you imported earlier,
+    /// unless they've been rejudged here.
     #[arg(long)]
     update: bool,
     #[command(flatten)]
     sources: SourceOptions,
-    /// What your back end puts before the external id in its idempotency keys, for rows without an idempotency_key.
+    /// The prefix that your backend puts before the external ID in its idempotency keys. It's used for rows that don't
+    /// have an idempotency_key.
     #[arg(long, value_name = "TEXT")]
     key_prefix: Option<String>,
-    /// Import a row whose request is invalid or too large without that request. It cannot be rejudged.
+    /// If a row's request is invalid or too large, import the row without it. You won't be able to rejudge that
+    /// submission.
     #[arg(long)]
     drop_invalid_requests: bool,
-    /// Confirm that judge-relay has judged none of the rows. Needed for a period whose live submissions have expired.
+    /// Confirm that judge-relay never judged any of the rows. This is required to import rows from a period whose live
+    /// submissions have expired.
     #[arg(long)]
     never_live: bool,
-    /// The retention to assume in the report; 0: for ever [default: that of the replicas]
+    /// The retention period to assume in the report, where 0 means forever [default: the replicas' setting]
     #[arg(long, env = "JUDGE_RELAY_KEEP_SUBMISSIONS_DAYS", value_name = "DAYS", value_parser = days)]
     keep_submissions_days: Option<u16>,
     /// How to read the file.

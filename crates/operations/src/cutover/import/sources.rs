@@ -16,10 +16,11 @@ use crate::delivery::submissions::short_form;
 
 #[derive(Args, Clone, Debug)]
 pub(super) struct SourceOptions {
-    /// Read the columns language and source as the program, so that the uploaded problem can rejudge it.
+    /// Import each row's program from the language and source columns, so that you can rejudge it with the uploaded
+    /// problem.
     #[arg(long)]
     with_sources: bool,
-    /// What one of your names for a language means, as in 'GNU C++17=cpp' or 6=java. Repeatable.
+    /// Map one of your language names to a language, as in 'GNU C++17=cpp' or 6=java. You can specify more than one.
     #[arg(long, value_name = "NAME=LANGUAGE", value_parser = language_mapping, requires = "with_sources")]
     language: Vec<LanguageMapping>,
 }
