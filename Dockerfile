@@ -47,7 +47,7 @@ RUN install -d -o 10001 -g 10001 /var/lib/judge-relay/archive
 ARG REVISION=""
 ARG SOURCE=""
 LABEL org.opencontainers.image.title="judge-relay" \
-      org.opencontainers.image.description="Gets the submissions of an online judge judged, and applies each verdict exactly once." \
+      org.opencontainers.image.description="A queue for an online judge's submissions that applies each verdict exactly once." \
       org.opencontainers.image.licenses="MIT OR Apache-2.0" \
       org.opencontainers.image.version="0.11.0" \
       org.opencontainers.image.revision="$REVISION" \

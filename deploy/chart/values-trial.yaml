@@ -1,14 +1,15 @@
-# A trial on an empty cluster: it needs no stores, judge, secrets or volumes, and `helm install` ends with the first verdict.
+# Use these values to try judge-relay on an empty cluster. You don't need PostgreSQL, Redis, a judge, secrets or
+# volumes, and `helm install` finishes when the first verdict arrives.
 trial:
   enabled: true
-  # With Argo CD or `helm template`, set this to the output of `openssl rand -hex 32` before you install, and keep it secret.
-  # Those tools cannot read the installed secrets, so without a seed they make new ones each time.
+  # If you use Argo CD or `helm template`, set this to the output of `openssl rand -hex 32` before you install, and keep
+  # it secret. These tools can't read the installed secrets, so without a seed they generate new ones every time.
   seed: ""
 database:
   connectionBudget: 197
 resources:
   requests: { cpu: 100m, memory: 128Mi }
-# In case you add judger.enabled=true.
+# These values apply only if you also set judger.enabled=true.
 sandbox:
   replicas: 1
   resources:

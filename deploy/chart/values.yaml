@@ -1,82 +1,89 @@
-# docs/operating/cluster.md explains the installation, and docs/reference/configuration.md the variables.
-# A chart that depends on this one may use `enabled` as its condition.
+# For installation instructions, see docs/operating/cluster.md. For the variables, see docs/reference/configuration.md.
+# If your chart depends on this one, you can use `enabled` as the dependency's condition.
 
-# Built from the Dockerfile and pushed to your registry.
+# Build this image from the Dockerfile and push it to your registry.
 image: judge-relay:0.11.0
 imagePullPolicy: IfNotPresent
-# Names of Secrets.
+# The names of the Secrets to pull images with.
 imagePullSecrets: []
 
 replicas: 2
 
-# Probes use a port of their own, which answers in time under overload.
+# Give the probes their own port, so that they get a timely response even when the service is overloaded.
 separateProbePort: true
 
-# Variables of the service that are not secret, such as HENG_BASE_URL. BASE_URL is the chart's Service unless you set it here.
+# The service's non-secret variables, such as HENG_BASE_URL. BASE_URL points to the chart's Service unless you set it
+# here.
 env: {}
 
-# Secret variables have three sources. If several have a variable, the last one counts.
-# The name of a Secret whose keys are variables.
+# Secret variables can come from the next three values. If a variable appears in more than one, the last one wins.
+# The name of an existing Secret whose keys are variable names.
 existingSecret: ""
-# Variables for which the chart makes a Secret.
+# Variables that the chart stores in a Secret of its own.
 secrets: {}
-# Single keys of other Secrets, such as DATABASE_URL: {name: postgres-app, key: uri}
+# Variables taken from individual keys in other Secrets, such as DATABASE_URL: {name: postgres-app, key: uri}
 secretKeys: {}
 
-# Certificate authorities for database, redis, controller and webhooks, each from a secret or a configMap, such as
+# Certificate authorities for `database`, `redis`, `controller` (the judge) and `webhooks`. Each one comes from a
+# `secret` or a `configMap`. For example:
 # database: {secret: postgres-ca, key: ca.crt}
 caFiles: {}
 
-# Passwords for database and redis that can be rotated without a restart, such as
+# Passwords for `database` and `redis` that you can rotate without a restart. For example:
 # database: {secret: postgres-app, key: password}
 passwordFiles: {}
 
 database:
   connectionsPerReplica: 20
-  # The connections that PostgreSQL has for this installation; 97 with its defaults. The chart refuses replicas that do not fit.
+  # How many PostgreSQL connections are available to this installation. With PostgreSQL's default settings, that's 97.
+  # The chart rejects a number of replicas that would need more.
   connectionBudget: 97
 
-# A processor limit would only add latency when a contest begins.
+# There's no CPU limit, because it would only add latency at the start of a contest.
 resources:
   requests: { cpu: 250m, memory: 256Mi }
-  # The sum in docs/operating/performance.md#memory.
+  # This is the total from docs/operating/performance.md#memory.
   limits: { memory: 2609Mi }
 
-# Each replica's temporary folder, which holds the files of four uploads and four gradings.
+# Each replica's temporary folder, which holds the files for four uploads and four gradings.
 uploads:
   size: 8Gi
 
 archive:
   enabled: false
-  # Without it the chart makes a claim, which stays after `helm uninstall`.
+  # If you leave this empty, the chart creates a claim, which is kept after `helm uninstall`.
   existingClaim: ""
   size: 10Gi
   storageClass: ""
-  # All replicas mount the volume, so ReadWriteOnce works only on a single node.
+  # Every replica mounts the volume, so ReadWriteOnce works only if they're all on the same node.
   accessMode: ReadWriteMany
 
-# For client certificates, for example.
+# Additional volumes, such as one for client certificates.
 extraVolumes: []
 extraVolumeMounts: []
 
-# For the replicas. The judger and the sandboxes have the same three values.
+# The next three values apply to the replicas. You can also set them under `judger` and `sandbox`.
 podLabels: {}
 podAnnotations: {}
-# By default the account `default`. With `create`, the chart makes one with these annotations, by default named like the pods.
+# By default, the pods use the `default` account. If you set `create`, the chart creates an account with these
+# annotations. Unless you choose a name, it's named after the pods.
 serviceAccount: { create: false, name: "", annotations: {} }
 
-# Where the replicas run. The judger and the sandboxes have the same five values.
+# The next five values control where the replicas run. You can also set them under `judger` and `sandbox`.
 nodeSelector: {}
-# The chart adds 30 s for node.kubernetes.io/not-ready and node.kubernetes.io/unreachable, unless one here covers that taint.
+# The chart adds 30-second tolerations for node.kubernetes.io/not-ready and node.kubernetes.io/unreachable, unless one
+# of your own already covers that taint.
 tolerations: []
 priorityClassName: ""
-# The chart spreads pods over the nodes, and over the zones by a podAntiAffinity. One here replaces that.
+# The chart spreads pods across nodes, and uses a podAntiAffinity to spread them across zones. If you set a
+# podAntiAffinity here, it replaces the chart's.
 affinity: {}
-# These replace both. A constraint without a labelSelector gets the one for its pods.
+# These constraints replace the chart's spreading across both nodes and zones. If a constraint doesn't have a
+# labelSelector, the chart adds the one for its pods.
 topologySpreadConstraints: []
 
-# Overrides for the security contexts of all pods but the sandboxes. "" removes a field.
-# OpenShift assigns the ids itself, and needs podSecurityContext: {runAsUser: "", runAsGroup: "", fsGroup: ""}
+# Overrides for the security contexts of all pods except the sandboxes. To remove a field, set it to "".
+# OpenShift assigns the IDs itself, so it needs podSecurityContext: {runAsUser: "", runAsGroup: "", fsGroup: ""}
 podSecurityContext: {}
 securityContext: {}
 
@@ -90,59 +97,63 @@ ingress:
   host: ""
   className: ""
   tlsSecret: ""
-  # Allow bodies of 256 MiB, and requests of an hour. A grading sends its progress every second, so it is never idle.
+  # Configure your ingress controller to allow 256 MiB bodies and hour-long requests. A grading reports its progress
+  # every second, so its connection is never idle.
   annotations: {}
-  # Also /heng, for a judge outside the cluster. Set env.BASE_URL too.
+  # Also expose /heng, for a judge that runs outside the cluster. If you turn this on, set env.BASE_URL too.
   callbacks: false
 
-# The same paths through a Gateway. It needs Gateway API 1.2 or later.
+# Exposes the same paths through a Gateway. This requires Gateway API 1.2 or later.
 httpRoute:
   enabled: false
   host: ""
-  # Such as [{name: public, namespace: gateways, sectionName: https}]
+  # For example: [{name: public, namespace: gateways, sectionName: https}]
   parentRefs: []
   annotations: {}
   callbacks: false
-  # For a whole request, such as an upload, a grading or a live page's stream.
-  # "" sets none, for gateways that refuse the field. nginx and Traefik need settings of their own.
+  # The timeout for a whole request, such as an upload, a grading or a live page's stream. If your gateway rejects this
+  # field, use "" to leave it out. nginx and Traefik need their own timeout settings.
   timeout: 1h
 
-# Both need the Prometheus Operator. The labels are those by which your Prometheus selects them.
+# serviceMonitor and prometheusRule both require the Prometheus Operator. Set `labels` to the labels that your
+# Prometheus uses to select them.
 serviceMonitor:
   enabled: false
   labels: {}
 prometheusRule:
   enabled: false
   labels: {}
-  # Label matchers for the metrics of this release's replicas and judgers, such as 'namespace="judge"'.
-  # By default the rules see what serviceMonitor scrapes. If that is off, they see all installations as one.
+  # Label matchers that select the metrics from this release's replicas and judgers, such as 'namespace="judge"'. By
+  # default, the rules cover whatever serviceMonitor scrapes. If serviceMonitor is off, they treat all installations as
+  # one.
   selector: ""
 
-# Admits only the connections between the chart's pods, and those from these peers, such as
+# Allows only connections between the chart's own pods and from the peers that you list here. A peer looks like this:
 # - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress}}
 networkPolicy:
   enabled: false
-  # To the service: your back end, the ingress controller, heng-controller.
+  # Peers that can connect to the service, such as your backend, the ingress controller and heng-controller.
   clients: []
-  # To the service and the judger: Prometheus.
+  # Peers that can connect to both the service and the judger, such as Prometheus.
   monitoring: []
 
-# `judge-relay judger` with go-judge sandboxes, in place of heng-controller.
+# Runs `judge-relay judger` with go-judge sandboxes as the judge, instead of heng-controller.
 judger:
   enabled: false
-  # One judges, and the others stand by. They do not share the work: for more speed, add sandboxes.
+  # One judger is active and the others are standbys. They don't share the work, so to judge faster, add sandboxes.
   replicas: 2
-  # By default `image`. With its own, an upgrade of the service does not restart the judger.
+  # Defaults to the top-level `image`. If the judger has its own image, upgrading the service doesn't restart it.
   image: ""
-  # Its flags as variables, such as JUDGER_ONLY_LANGUAGES; see `judge-relay judger --help`.
+  # The judger's options as variables, such as JUDGER_ONLY_LANGUAGES. See `judge-relay judger --help`.
   env: {}
-  # The contents of the files that JUDGER_LANGUAGES, JUDGER_TESTLIB and JUDGER_CA_FILE name, by variable.
+  # The contents of the files for JUDGER_LANGUAGES, JUDGER_TESTLIB and JUDGER_CA_FILE, keyed by variable name.
   files: {}
-  # Half is the cache of downloads, unless env has JUDGER_CACHE_BYTES. The rest is for the files of running jobs.
+  # Half of this space is used for the download cache, unless you set JUDGER_CACHE_BYTES in `env`. The rest holds the
+  # files of running jobs.
   workSize: 8Gi
-  # A memory of "" follows the slots of all sandboxes: a request of 256Mi and a limit of 2048Mi, plus 100Mi and 1000Mi
-  # for each full 100 slots. A cpu of "" is 100m, plus 100m in the same steps, up to one core.
-  # See docs/operating/judges.md.
+  # If memory is "", it's based on the total number of sandbox slots. The request starts at 256Mi and the limit at
+  # 2048Mi, and every full 100 slots add 100Mi and 1000Mi respectively. If cpu is "", it starts at 100m and grows by
+  # 100m for every full 100 slots, up to one core. See docs/operating/judges.md.
   resources:
     requests: { cpu: "", memory: "" }
     limits: { memory: "" }
@@ -155,40 +166,42 @@ judger:
   affinity: {}
   topologySpreadConstraints: []
 
-# The judger's sandboxes. They are privileged and run your users' programs, so give them nodes of their own.
-# All those nodes need the same machine type, or a time limit means something else on each.
+# The judger's sandboxes. They're privileged and they run your users' programs, so put them on dedicated nodes. Use the
+# same machine type for all of these nodes, or a time limit will mean something different on each one.
 sandbox:
-  # Built from deploy/go-judge.
+  # Build this image from deploy/go-judge.
   image: judge-relay-sandbox:0.11.0
-  # An existing namespace that admits privileged pods; by default the release's.
+  # An existing namespace that allows privileged pods. Defaults to the release's namespace.
   namespace: ""
   replicas: 2
-  # The share or number that an upgrade or a drain takes at a time; at least one.
+  # How many sandboxes an upgrade or a drain can take down at a time, as a percentage or a number. It's at least one.
   maxUnavailable: 10%
-  # Sets the number of sandboxes in place of `replicas`. It needs the cluster's metrics server.
+  # Scales the number of sandboxes automatically instead of using `replicas`. This requires the cluster's metrics
+  # server.
   autoscaling:
     enabled: false
-    # With enabled: KEDA or another autoscaler sets the number, so the chart makes none. maxReplicas sizes the judgers.
+    # Set this along with `enabled` if KEDA or another autoscaler controls the number of sandboxes. The chart then
+    # doesn't create its own autoscaler, but it still uses maxReplicas to size the judgers.
     external: false
     minReplicas: 2
     maxReplicas: 8
-    # Of resources.requests.cpu. A busy slot uses one core.
+    # The target CPU use, as a percentage of resources.requests.cpu. A busy slot uses one core.
     cpuPercent: 60
-    # Metrics of a HorizontalPodAutoscaler, in place of the processor's.
+    # HorizontalPodAutoscaler metrics to use instead of CPU use.
     metrics: []
-    # How fast it scales, such as scaleDown: {stabilizationWindowSeconds: 1800}
+    # How quickly to scale. For example: scaleDown: {stabilizationWindowSeconds: 1800}
     behavior: {}
-  # Jobs at once in each.
+  # How many jobs each sandbox runs concurrently.
   slots: 2
-  # go-judge's flags as variables. ES_SILENT keeps the token out of the log with any image.
-  # The image of deploy/go-judge still logs warnings and errors.
+  # go-judge's flags as variables. ES_SILENT keeps the token out of the log, whichever image you use. The image built
+  # from deploy/go-judge still logs warnings and errors.
   env: { ES_SILENT: true }
-  # go-judge's file cache, which counts as memory. By default 2Gi, and 768Mi for each slot.
-  # The cache of test data follows it, unless judger.env has JUDGER_SANDBOX_CACHE_BYTES.
+  # The size of go-judge's file cache, which counts as memory. Defaults to 2Gi plus 768Mi per slot. The test data cache
+  # is sized to match, unless you set JUDGER_SANDBOX_CACHE_BYTES in judger.env.
   cacheSize: ""
-  # A cpu of "" is a core for each slot, which keeps times comparable, or your CPU limit if that is lower.
-  # Unless you set a memory limit, the memory follows from the slots
-  # and the cache: two request 7168Mi, with a limit of 9984Mi. See docs/reference/sandbox.md.
+  # If cpu is "", each sandbox requests one core per slot, which keeps running times comparable, or your CPU limit if
+  # that's lower. Unless you set a memory limit, the memory is based on the slots and the cache. With two slots, the
+  # request is 7168Mi and the limit is 9984Mi. See docs/reference/sandbox.md.
   resources:
     requests: { cpu: "" }
   podLabels: {}
@@ -200,25 +213,25 @@ sandbox:
   affinity: {}
   topologySpreadConstraints: []
 
-# `helm test` runs `judge-relay drill installation` with these further arguments.
-# It restarts each actor. With env.JUDGE_RELAY_DRILLS=true, it crashes them instead.
+# `helm test` runs `judge-relay drill installation` with these additional arguments. The drill restarts each actor. If
+# you set env.JUDGE_RELAY_DRILLS=true, it crashes them instead.
 drill:
   args: []
-  # For the drill's pod, which uses the replicas' service account.
+  # Labels and annotations for the drill's pod, which uses the same service account as the replicas.
   podLabels: {}
   podAnnotations: {}
 
-# Adds PostgreSQL, Redis and, without the judger, a controller that only imitates judging. Makes up the secrets.
-# The data ends with PostgreSQL's pod.
+# Adds PostgreSQL and Redis, and generates the secrets. Unless the judger is enabled, it also adds a fake judge that
+# only simulates judging. All data is lost when the PostgreSQL pod goes away.
 trial:
   enabled: false
-  # A secret text of at least 32 characters, from which the secrets are derived. By default they are random.
-  # A change restarts all pods, and so deletes the data.
+  # A secret string of at least 32 characters that the secrets are derived from. By default, the secrets are random.
+  # Changing the seed restarts all pods, which deletes the data.
   seed: ""
   postgresImage: postgres:17-bookworm
   redisImage: redis:7.4-bookworm
-  # By default `image`.
+  # The image for the fake judge. Defaults to the top-level `image`.
   controllerImage: ""
-  # For those servers. A change restarts them, and so deletes the data.
+  # Labels and annotations for the trial's servers. Changing them restarts the servers, which deletes the data.
   podLabels: {}
   podAnnotations: {}

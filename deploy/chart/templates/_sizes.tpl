@@ -91,7 +91,7 @@ JUDGER_SANDBOX_CACHE_BYTES: "{{ (include "judge-relay.sandboxSizes" . | fromJson
 
 {{/* part, resources, millicores, need: one line if the part's CPU limit, or else its request, is below `millicores`. */}}
 {{- define "judge-relay.cpuWarning" }}
-{{- $remedies := dict "limits" "Raise or remove it." "requests" `Raise it, or set it to "", so that it follows the slots.` }}
+{{- $remedies := dict "limits" "Raise or remove it." "requests" `Raise it, or set it to "" to have it calculated from the number of slots.` }}
 {{- $warning := "" }}
 {{- range $kind := list "requests" "limits" }}
 {{- $cpu := dig $kind "cpu" nil $.resources }}
@@ -114,18 +114,18 @@ WARNING: {{ . }}
 {{- /* 1,024 MiB are the files of one zip. */}}
 {{- $room := sub $work 1024 | max (div $work 2) }}
 {{- if and $judger.workSize (gt $downloads $room) }}
-WARNING: judger.env.JUDGER_CACHE_BYTES is {{ $downloads }} MiB, but judger.workSize has room for {{ $room }} MiB beside running jobs. Kubernetes evicts a judger whose volume overflows. Remove the variable, or raise judger.workSize.
+WARNING: judger.env.JUDGER_CACHE_BYTES is {{ $downloads }} MiB, but judger.workSize has room for only {{ $room }} MiB alongside running jobs. Kubernetes evicts a judger if its volume overflows. Remove the variable or raise judger.workSize.
 {{- end }}
 {{- $testData := include "judge-relay.mebibytes" ($judger.env.JUDGER_SANDBOX_CACHE_BYTES | int64) | int64 }}
 {{- $sandboxSizes := include "judge-relay.sandboxSizes" . | fromJson }}
 {{- $fitting := $sandboxSizes.testData | int64 }}
 {{- if gt $testData $fitting }}
-WARNING: judger.env.JUDGER_SANDBOX_CACHE_BYTES is {{ $testData }} MiB, but a sandbox has room for {{ $fitting }} MiB beside running jobs. Remove the variable, or raise sandbox.cacheSize, and the sandboxes' memory limit if you have set one.
+WARNING: judger.env.JUDGER_SANDBOX_CACHE_BYTES is {{ $testData }} MiB, but a sandbox has room for only {{ $fitting }} MiB alongside running jobs. Remove the variable, or raise sandbox.cacheSize along with any memory limit that you've set for the sandboxes.
 {{- end }}
 {{- $sizes := include "judge-relay.judgerSizes" . | fromJson }}
 {{- with dig "limits" "memory" "" $sizes.resources }}
 {{- if lt (include "judge-relay.mebibytes" . | int64) (int64 $sizes.memory) }}
-WARNING: judger.resources.limits.memory is {{ . }}, but {{ int64 $sizes.slots }} slots can need {{ int64 $sizes.memory }} MiB. Raise it, or set it to "", so that it follows the slots.
+WARNING: judger.resources.limits.memory is {{ . }}, but {{ int64 $sizes.slots }} slots can need {{ int64 $sizes.memory }} MiB. Raise the limit, or set it to "" to have it calculated from the number of slots.
 {{- end }}
 {{- end }}
 {{- include "judge-relay.cpuWarning" (dict
