@@ -13,10 +13,11 @@ use judge_relay_config::{Config, EXIT_CONFIGURATION};
 use super::serve::unknown_variables;
 use crate::app::check::{self, Finding, Findings, Outcome};
 
-pub(super) const HELP: &str =
-    "Reads the same environment variables as `serve`. It changes nothing in PostgreSQL and sends no job.
+pub(super) const HELP: &str = "\
+This command reads the same environment variables as `serve`. It doesn't change anything in PostgreSQL or send any \
+jobs.
 
-Exit codes: 0 no check failed, even if there are warnings; 64 one failed.";
+Exit codes: 0 if no check failed, even if there are warnings, 64 if a check failed.";
 
 #[derive(Args)]
 pub(super) struct CheckOptions {

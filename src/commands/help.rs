@@ -2,10 +2,10 @@
 
 use clap::Command;
 
-const DEMO_STEP: &str = "See real programs judged:  judge-relay demo --judge local --serve\n";
+const DEMO_STEP: &str = "Try it with real programs:  judge-relay demo --judge local --serve\n";
 const UP_STEPS: &str = "\
-Keep an installation:      judge-relay up --data DIR
-Work on it:                JUDGE_RELAY_DATA=DIR judge-relay status";
+Start an installation:      judge-relay up --data DIR
+Check its status:           JUDGE_RELAY_DATA=DIR judge-relay status";
 
 /// Each heading with its commands, the everyday ones first.
 const GROUPS: [(&str, &[&str]); 9] = [

@@ -15,7 +15,7 @@ use judge_relay_commands::{backup, fake_controller, health, installation, instal
 #[cfg(feature = "lab")]
 use judge_relay_commands::{bench, demo, drill};
 
-/// Judges the submissions of a contest or course site, and applies each verdict exactly once.
+/// Judges the submissions for a contest or course site and applies each verdict exactly once.
 #[derive(Parser)]
 #[command(name = "judge-relay", version)]
 #[command(after_help = help::first_steps())]
@@ -26,42 +26,48 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Run a lasting installation on this machine: PostgreSQL, Redis, the service and the judger.
+    /// Run a permanent installation on this machine: PostgreSQL, Redis, the service and the judger.
     #[command(after_help = up::HELP)]
     Up(up::UpOptions),
-    /// Write the database, the settings and your own files of an installation of `up` into one file.
+    /// Back up an `up` installation's database, settings and your own files to a single file.
     #[command(after_help = backup::BACKUP_HELP)]
     Backup(backup::BackupOptions),
-    /// Make a new folder for `up` from a backup.
+    /// Restore a backup into a new data folder for `up`.
     #[command(after_help = backup::RESTORE_HELP)]
     Restore(backup::RestoreOptions),
-    /// Run the service. Configured by environment variables only; see `serve --help` for all of them.
+    /// Run the service. It's configured entirely by the environment variables in `serve --help`.
     #[command(after_long_help = serve::variables_help())]
     Serve,
-    /// Test the configuration of `serve` without serving: variables, both stores, rights, the judge and its keys.
+    /// Test the configuration for `serve` without starting the service.
+    ///
+    /// This command checks the variables, PostgreSQL and Redis, the service's permissions, and the judge and its keys.
     #[command(after_help = check::HELP)]
     Check(check::CheckOptions),
-    /// Exit with 0 if the service on this machine is ready, else with 1. For a container's health check.
+    /// Check whether the service on this machine is ready.
+    ///
+    /// The exit code is 0 if it's ready and 1 if it isn't, so you can use this command as a container's health check.
     Health(health::HealthOptions),
-    /// Judge real programs in go-judge or a local sandbox.
+    /// Run the judger, which judges real programs in go-judge or a local sandbox.
     #[command(after_long_help = judge_relay_judger::HELP)]
     Judger(Box<judge_relay_judger::Options>),
     #[command(flatten)]
     Operator(Box<judge_relay_cli::OperatorCommand>),
-    /// Print the OpenAPI document of the HTTP API.
+    /// Print the OpenAPI document for the HTTP API.
     Openapi,
-    /// Print the script that completes commands and options in a shell.
-    #[command(after_help = "For the current bash session: source <(judge-relay completions bash)")]
+    /// Print a shell script that completes commands and options.
+    #[command(
+        after_help = "To enable completions in the current bash session, run: source <(judge-relay completions bash)"
+    )]
     Completions {
-        /// The shell.
+        /// The shell to print the script for.
         shell: clap_complete::Shell,
     },
-    /// Write a page for `man` about each command.
+    /// Write a man page for each command.
     ManPages {
-        /// The folder for the pages, such as /usr/local/share/man/man1.
+        /// The folder to write the pages to, such as /usr/local/share/man/man1.
         folder: PathBuf,
     },
-    /// Run a demo that keeps no data. With --judge local it judges real programs.
+    /// Run a demo that doesn't keep any data. To judge real programs, add --judge local.
     #[cfg(feature = "lab")]
     #[command(after_long_help = demo::HELP)]
     Demo(demo::DemoOptions),
@@ -72,7 +78,7 @@ enum Command {
     /// Run a fake heng-controller that simulates judging, for testing.
     #[command(after_long_help = fake_controller::HELP)]
     FakeController(fake_controller::FakeControllerOptions),
-    /// Benchmark this version against baselines, with private stores and a fake judge.
+    /// Benchmark this version against baselines, using private stores and a fake judge.
     #[cfg(feature = "lab")]
     #[command(after_long_help = bench::HELP)]
     Bench(bench::Arguments),
@@ -80,7 +86,9 @@ enum Command {
 
 #[derive(Subcommand)]
 enum Drill {
-    /// Drill a running installation through its HTTP API: fail each actor under a small load, and check every verdict.
+    /// Drill a running installation through its HTTP API.
+    ///
+    /// The drill makes each actor fail under a light load and checks every verdict.
     #[command(after_help = installation_drill::HELP)]
     Installation(installation_drill::InstallationOptions),
     #[cfg(feature = "lab")]

@@ -12,14 +12,15 @@ use crate::app::{App, Unsupported};
 
 /// The table of variables at the end of `serve --help`.
 pub(super) fn variables_help() -> String {
-    let mut help = "Environment variables (an empty one counts as unset):\n".to_owned();
+    let mut help = "Environment variables (an empty variable is treated as unset):\n".to_owned();
     for group in VARIABLE_GROUPS {
         help.push_str(&format!("\n{}:\n", group.subject));
         help.extend(group.variables.iter().map(variable_help));
     }
     help.push_str(
-        "\nExit codes: 0 after a drain, 64 configuration or unusable store, 70 an actor kept failing, 71 a thread was stuck.\n\
-         RUST_LOG chooses what is logged (default warn,judge_relay=info).\n",
+        "\nExit codes: 0 after a graceful shutdown, 64 if the configuration is invalid or a store is unusable, 70 if an \
+         actor kept failing, 71 if a thread was stuck.\n\
+         To choose what gets logged, set RUST_LOG. The default is warn,judge_relay=info.\n",
     );
     help
 }

@@ -11,34 +11,36 @@ use judge_relay_stack::DATA_VARIABLE;
 use judge_relay_stack::backup::{Purpose, create};
 
 pub const BACKUP_HELP: &str = "\
-The backup is a tar archive of the database, settings.env and your own files in the folder. It holds all secrets, so \
-only you can read it. The installation may be running.
+The backup is a tar archive that contains the database, settings.env and any files that you added to the folder. It \
+includes all the secrets, so the file is readable only by you. You can make a backup while the installation is \
+running.
 
-Exit codes: 0 done, 1 no backup was made.";
+Exit codes: 0 on success, 1 if no backup was made.";
 
 pub const RESTORE_HELP: &str = "\
-Restore only backups that you trust, because a dump can run commands.
+Only restore backups that you trust, because a database dump can run commands.
 
-Exit codes: 0 done, 1 nothing was restored.";
+Exit codes: 0 on success, 1 if nothing was restored.";
 
 #[derive(Args)]
 pub struct BackupOptions {
-    /// The file to make, such as judge.tar. It must not exist.
+    /// The backup file to create, such as judge.tar. It must not exist yet.
     file: PathBuf,
-    /// The folder of `up`.
+    /// The data folder that you use with `judge-relay up`.
     #[arg(long, env = DATA_VARIABLE, value_name = "DIR", default_value = SYSTEM_FOLDER)]
     data: PathBuf,
 }
 
 #[derive(Args)]
 pub struct RestoreOptions {
-    /// A file of `judge-relay backup`, or a folder with settings.env and a dump.sql of pg_dumpall.
+    /// A file created by `judge-relay backup`, or a folder that contains settings.env and a dump.sql created by
+    /// pg_dumpall.
     backup: PathBuf,
-    /// The folder to make. If it exists, it must be empty.
+    /// The data folder to create. If it already exists, it must be empty.
     #[arg(long, value_name = "DIR")]
     data: PathBuf,
-    /// Make a trial copy that can run beside the original. It sends no webhooks, and its open submissions are
-    /// cancelled. It gets a port of its own, and the local sandbox.
+    /// Create a trial copy that can run alongside the original. The copy doesn't send webhooks, and its open
+    /// submissions are canceled. It gets its own port and uses the local sandbox.
     #[arg(long)]
     copy: bool,
 }

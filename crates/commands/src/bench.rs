@@ -18,111 +18,119 @@ const LOG: &str = "error";
 
 /// The end of `--help`: the baseline of each part.
 pub const HELP: &str = "\
-PostgreSQL and Redis must be installed. Each part starts its own stores, fake judge and replicas.
-The fake judge takes 32 callbacks at once and judges in no time: end to end is the speed of this service, not of a judge.
+PostgreSQL and Redis must be installed. Each part starts its own stores, fake judge and replicas. The fake judge \
+handles 32 callbacks concurrently and takes no time to judge, so `end-to-end` measures the speed of this service \
+rather than a judge.
 
-Each figure has a baseline (`floor` in the output): the same work done in the simplest fast way, in alternating rounds:
-  relay         claim, append and mark 200 events at a time in one loop
-  dispatch      an HTTP client that signs and posts, without any store
-  callbacks     the same effects by plain SQL, 100 rows a statement, 4 connections, beside 400 callbacks at a time; at heng-controller's
-                pace one row a statement
-  apply         the same effects by plain SQL, 200 rows a statement, 1 connection
-  submit        an HTTP server that inserts a row a request and checks nothing; batches: 100 rows a statement, 4 connections
-  waits         the service itself without open waits
-  publish       an insert into a table with only a primary key; one row per transaction, 4 connections
-  import        inserts into a copy of the table submissions with its indexes, 1,000 rows a statement; one round
-  end-to-end    plain SQL that stores submissions and their verdicts, 100 rows a statement, 4 connections
-  idle-latency  the same SQL, a row a statement
-  judger        cases/s and a run: the same sandbox called directly; the time to a verdict: the program compiled and run
-                without a sandbox, one case after the other; a small job: the CPU time of its program alone.
-  slots         short cases: 8 slots instead of 256; long cases: 256 slots; a contest: tiny files.
-                The sandboxes are stand-ins that run no programs.
-  backlog       the service's own statements in empty tables
-  bloat         the same load for as long without the transaction
-`idle`, `memory` and `desk` (dashboard latency) have no baseline.
+Each result has a baseline, shown as `floor` in the output. The baseline does the same work in the simplest fast \
+way, and the two are measured in alternating rounds.
+
+The baselines are:
+  relay         A single loop that claims, appends and marks 200 events at a time.
+  dispatch      An HTTP client that signs and posts jobs without using any store.
+  callbacks     Plain SQL with the same effects (100 rows per statement, 4 connections), compared with 400
+                concurrent callbacks. At heng-controller's pace, it writes one row per statement.
+  apply         Plain SQL with the same effects (200 rows per statement, 1 connection).
+  submit        An HTTP server that inserts one row per request without checking anything. For batches, it uses
+                100 rows per statement and 4 connections.
+  waits         The service itself, without any open long polls.
+  publish       An insert into a table that has only a primary key (one row per transaction, 4 connections).
+  import        Inserts into a copy of the submissions table and its indexes (1,000 rows per statement, one round).
+  end-to-end    Plain SQL that stores submissions and their verdicts (100 rows per statement, 4 connections).
+  idle-latency  The same SQL, with one row per statement.
+  judger        For cases per second and for a run, the same sandbox called directly. For the time to a verdict,
+                the program compiled and run without a sandbox, one case after another. For a small job, the CPU
+                time of the program alone.
+  slots         For short cases, 8 slots instead of 256. For long cases, 256 slots. For a contest, tiny files.
+                The sandboxes are simulated and don't run any programs.
+  backlog       The service's own statements, run on empty tables.
+  bloat         The same load for the same length of time, without the open transaction.
+`idle`, `memory` and `desk` (dashboard latency) don't have a baseline.
 
 Examples:
-  judge-relay bench                                       the default parts, a few minutes
+  judge-relay bench                                       the default parts, which take a few minutes
   judge-relay bench submit callbacks --rounds 5 --targets
-  judge-relay bench --all --json > before.json            everything; then, with another build:
+  judge-relay bench --all --json > before.json            measure everything, then compare another build:
   judge-relay bench --all --compare before.json
   judge-relay bench backlog --pending 20000 --finished 200000
   judge-relay bench --all --curves --page measured.md
 
-For meaningful figures, use a release build on an otherwise idle machine.
-Exit codes: 0 measured, 1 something was lost, duplicated or stalled, or a file cannot be used.";
+For meaningful results, use a release build on an otherwise idle machine.
+
+Exit codes: 0 on success, 1 if something was lost, duplicated or stalled, or if a file can't be used.";
 
 /// What is measured, and how much of it.
 #[derive(Args)]
 pub struct Arguments {
-    /// What to measure [default: relay, end-to-end and idle-latency].
+    /// The parts to measure [default: relay, end-to-end and idle-latency].
     #[arg(value_enum)]
     parts: Vec<BenchPart>,
-    /// Measure every part. With the default sizes, allow an hour and 10 GB of disk.
+    /// Measure every part. With the default sizes, allow an hour and 10 GB of disk space.
     #[arg(long, conflicts_with = "parts")]
     all: bool,
-    /// Measure how throughput and latency scale: all curves, or those named (--curves=payload,lanes). Nothing else is
-    /// measured unless parts are given.
+    /// Measure how throughput and latency scale. This measures all curves unless you name some, as in
+    /// --curves=payload,lanes. Nothing else is measured unless you also list parts.
     #[arg(long, value_enum, value_name = "CURVE", num_args = 0.., require_equals = true, value_delimiter = ',')]
     curves: Option<Vec<Axis>>,
-    /// Events or submissions per round [default: 20000 events, 10000 submissions, 1000000 imported rows]. Sequential measurements send at most 500, `judger` 100, and `slots` 32 for each sandbox.
+    /// The number of events or submissions per round [default: 20000 events, 10000 submissions, 1000000 imported rows].
+    /// Sequential measurements are limited to 500, `judger` to 100 and `slots` to 32 per sandbox.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     count: Option<u32>,
-    /// Number of rounds, each with its baseline. The medians are reported.
+    /// The number of rounds. Each round also measures the baseline, and the report shows the medians.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100))]
     rounds: u32,
-    /// Number of concurrent HTTP clients.
+    /// The number of concurrent HTTP clients.
     #[arg(long, default_value_t = 64, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     clients: u32,
-    /// backlog: pending submissions.
+    /// For `backlog`, the number of pending submissions.
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1_000..=100_000_000))]
     pending: u32,
-    /// backlog: rows of finished submissions, seven per submission.
+    /// For `backlog`, the number of rows that belong to finished submissions. Each submission has seven.
     #[arg(long, value_name = "ROWS", default_value_t = 10_000_000, value_parser = clap::value_parser!(u32).range(0..=1_000_000_000))]
     finished: u32,
-    /// memory: jobs at the judge.
+    /// For `memory`, the number of jobs at the judge.
     #[arg(long, value_name = "JOBS", default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     in_flight: u32,
-    /// bloat: how long the transaction is held open.
+    /// For `bloat`, how long to hold the transaction open.
     #[arg(long, value_name = "SECONDS", default_value_t = 600, value_parser = clap::value_parser!(u32).range(1..=86_400))]
     held: u32,
-    /// idle: how long the replica is watched.
+    /// For `idle`, how long to watch the replica.
     #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=3_600))]
     watched: u32,
-    /// judger: `local` for the local sandbox, or the URL of a go-judge.
+    /// For `judger`, the sandbox to use: either `local` or the URL of a go-judge server.
     #[arg(long, value_name = "local|URL", default_value = "local")]
     judge: String,
-    /// slots: the sandboxes for long cases, as their number times the slots of each.
+    /// For `slots`, the sandboxes to use for long cases, written as the number of sandboxes times the slots in each.
     #[arg(long, value_name = "NxSLOTS", value_delimiter = ',', default_value = "250x8,1000x2,32x64")]
     sandboxes: Vec<Layout>,
-    /// slots: what the sandboxes judge.
+    /// For `slots`, the workloads that the sandboxes judge.
     #[arg(long, value_enum, value_delimiter = ',', default_value = "short-cases,long-cases,contest")]
     workloads: Vec<SlotsWorkload>,
-    /// slots: the sandboxes for the contest.
+    /// For `slots`, the sandboxes to use for the contest.
     #[arg(long, value_name = "NxSLOTS", default_value_t = Contest::default().layout)]
     contest_sandboxes: Layout,
-    /// slots: the contest's submissions in each second.
+    /// For `slots`, the number of submissions per second in the contest.
     #[arg(long, value_name = "N", default_value_t = Contest::default().rate)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=1_000))]
     contest_rate: u32,
-    /// slots: the speed of the judger's network link in the contest, in Mbit/s.
+    /// For `slots`, the speed of the judger's network link during the contest, in Mbit/s.
     #[arg(long, value_name = "N", default_value_t = Contest::default().link_mbit)]
     #[arg(value_parser = clap::value_parser!(u32).range(10..=1_000_000))]
     contest_mbit: u32,
-    /// A quarter of the work of each round.
+    /// Do only a quarter of the work in each round.
     #[arg(long, conflicts_with = "count")]
     quick: bool,
-    /// Show whether each figure meets its target for two cores.
+    /// Show whether each result meets its target for two cores.
     #[arg(long)]
     targets: bool,
-    /// Compare with the --json output of an earlier run. Each figure is taken relative to its own baseline.
+    /// Compare the results with the --json output of an earlier run. Each result is taken relative to its own baseline.
     #[arg(long, value_name = "FILE", conflicts_with = "json")]
     compare: Option<PathBuf>,
-    /// Print one JSON object instead of the table.
+    /// Print a single JSON object instead of the table.
     #[arg(long)]
     json: bool,
-    /// Update the tables and charts of a Markdown page. Each goes between `<!-- measured: NAME -->` and `<!-- end: NAME -->`,
-    /// where NAME is `figures`, `capacity` or a curve.
+    /// Update the tables and charts in a Markdown page. Each one goes between `<!-- measured: NAME -->` and `<!-- end:
+    /// NAME -->`, where NAME is `figures`, `capacity` or the name of a curve.
     #[arg(long, value_name = "FILE")]
     page: Option<PathBuf>,
 }

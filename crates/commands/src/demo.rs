@@ -17,26 +17,28 @@ const INTERRUPTED: u8 = 130;
 /// The options of the demo.
 #[derive(Args)]
 pub struct DemoOptions {
-    /// Compile and run real programs: `local` in a sandbox on this machine, or in the go-judge at this URL. Without it, judging is imitated.
+    /// Compile and run real programs. Use `local` for a sandbox on this machine, or pass the URL of a go-judge server.
+    /// Without this option, judging is only simulated.
     #[arg(long, value_name = "local|URL", value_parser = super::up::sandboxes, conflicts_with_all = ["count", "concurrency", "seed", "hopeless"])]
     judge: Option<String>,
-    /// With --judge: only judge the programs. Do not kill the service, nor make actors panic.
+    /// With --judge, just judge the programs, without killing the service or making actors panic.
     #[arg(long, requires = "judge")]
     no_crashes: bool,
-    /// How many submissions.
+    /// The number of submissions to send.
     #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     count: u32,
-    /// How many requests are sent at the same time.
+    /// The number of requests to send concurrently.
     #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     concurrency: u32,
-    /// Seed for the generated sources and the injected faults.
+    /// The random seed for the generated source code and the injected faults.
     #[arg(long, value_name = "SEED", default_value_t = 1)]
     seed: u64,
-    /// Make judging always fail for one in fifty of the first half of the submissions. They end parked, each with a dead letter.
+    /// Make judging always fail for one in fifty submissions in the first half of the run. These submissions end up
+    /// parked, each with a dead letter.
     #[arg(long)]
     hopeless: bool,
-    /// Keep running until Ctrl-C, and print the dashboard's address and the variables for the manual's examples.
-    /// You may crash actors yourself; a process that ends is started again.
+    /// Keep running until you press Ctrl-C, and print the dashboard's URL and the variables that the manual's examples
+    /// need. You can crash actors yourself, and any process that exits is restarted.
     #[arg(long)]
     serve: bool,
     /// Print the result as JSON.
@@ -46,28 +48,29 @@ pub struct DemoOptions {
 
 /// The end of `--help`.
 pub const HELP: &str = "\
-Starts a private PostgreSQL and Redis, a fake judge and the service. Submits over HTTP, waits for the verdicts, and \
-checks that verdicts, events, counters and jobs add up. All data is deleted at the end; `judge-relay up` keeps it.
+The demo starts a private PostgreSQL and Redis, a fake judge and the service. It submits programs over HTTP, waits \
+for the verdicts, and checks that the verdicts, events, counters and jobs all add up. All data is deleted at the \
+end. To keep your data, use `judge-relay up` instead.
 
-The fake judge injects faults during this run: lost answers, early, duplicate and conflicting callbacks, system errors \
-and rate limiting. With --serve the faults stop after the run.
+During the run, the fake judge injects faults: lost responses, system errors, rate limiting, and early, duplicate \
+and conflicting callbacks. With --serve, the faults stop once the run is over.
 
-The fake judge runs no program. A comment in the source chooses the verdict, for example \
-`// verdict: wrong_answer, case 2, slow 3s`. Without one the verdict is random.
+The fake judge doesn't run any programs. You can choose the verdict with a comment in the source code, such as `// \
+verdict: wrong_answer, case 2, slow 3s`. Otherwise, the verdict is random.
 
-With --judge, `judge-relay judger` takes the fake judge's place. The demo submits a real program for each verdict and \
-checks what it gets. Meanwhile it kills the service once, and makes each of the five core actors panic. At the end it \
-counts in PostgreSQL that no verdict is lost or doubled.
+With --judge, the demo uses `judge-relay judger` instead of the fake judge. It submits a real program for each \
+verdict and checks the results. Meanwhile, it kills the service once and makes each of the five core actors panic. \
+At the end, it counts the verdicts in PostgreSQL to confirm that none were lost or doubled.
 
-The judger reads its JUDGER_… variables, such as JUDGER_SANDBOX_TOKEN and JUDGER_TESTLIB, and may download \
-from loopback. The local sandbox is enough for users whom you know, if the status shows no warning; for the open \
-internet, use go-judge on hosts of its own. Where neither bubblewrap nor Landlock works, \
-programs run with resource limits only, and the demo says so. It listens only on loopback, with a random token.
+The judger reads its usual JUDGER_… variables, such as JUDGER_SANDBOX_TOKEN and JUDGER_TESTLIB, and is allowed to \
+download from loopback addresses. The local sandbox is enough for users you know, unless the status shows a warning. \
+For a public site, run go-judge on dedicated hosts. If neither bubblewrap nor Landlock works, programs run with \
+resource limits only, and the demo warns you. The demo listens only on loopback and uses a random token.
 
-PostgreSQL and Redis must be installed, not running: apt-get install postgresql redis-server. `--judge local` also needs \
-gcc, g++ and python3.
+PostgreSQL and Redis must be installed, but they don't need to be running. To install them, run `apt-get install \
+postgresql redis-server`. For `--judge local`, you also need gcc, g++ and python3.
 
-Exit codes: 0 every count and verdict agrees, 1 one does not (a sentence says which), 130 Ctrl-C.";
+Exit codes: 0 if every count and verdict is correct, 1 if one isn't (the output says which), 130 after Ctrl-C.";
 
 /// Runs the demo.
 pub fn demo(arguments: &DemoOptions) -> ExitCode {
@@ -87,7 +90,7 @@ fn with_judger(sandbox: &str, arguments: &DemoOptions) -> anyhow::Result<ExitCod
     actix::System::new().block_on(session(variables, arguments.serve, async |stack| {
         let report = real_programs::run(stack, !arguments.no_crashes).await?;
         let code = show(&report, &report.table(), report.ok, arguments.json);
-        Ok((code, "Programs are really compiled and run.".to_owned()))
+        Ok((code, "This demo compiles and runs the programs that you submit.".to_owned()))
     }))
 }
 
@@ -103,7 +106,7 @@ fn with_fake_controller(arguments: &DemoOptions) -> anyhow::Result<ExitCode> {
         let report = demo::run(stack, &controller, &options).await?;
         let code = show(&report, &report.table(), report.ok, arguments.json);
         demo::stop_faults(&controller);
-        Ok((code, format!("Records of the fake judge: http://{}/_fake/ledger", controller.address())))
+        Ok((code, format!("The fake judge's records: http://{}/_fake/ledger", controller.address())))
     }))
 }
 
@@ -146,7 +149,7 @@ fn invite(stack: &PrivateStack, controller: &str) {
     // redis-cli would send the empty user name of `redis://:password@`, which Redis rejects.
     let redis = stack.redis_url().replacen("://:", "://default:", 1);
     err!(
-        "\nPaste this into another terminal to run the manual's examples:\n\
+        "\nTo run the manual's examples, paste these lines into another terminal:\n\
          \nexport RELAY={base}\
          \nexport TOKEN={}\
          \nexport DATABASE_URL={}\
@@ -160,11 +163,12 @@ fn invite(stack: &PrivateStack, controller: &str) {
     err!(
         "\nDashboard: {base}/dashboard/ (sign in with the value of TOKEN)\
          \n{controller}\
-         \n\nKeep submissions flowing with this command. Ctrl-C ends it, and checks that each has one verdict:\
+         \n\nTo keep submissions flowing, run this command. When you stop it with Ctrl-C, it checks that each\
+         \nsubmission got exactly one verdict:\
          \nJUDGE_RELAY_ADMIN_TOKEN=$TOKEN judge-relay drill installation --url {base} --load-only\
-         \n\nCrash an actor yourself, and watch it come back at {base}/dashboard/actors\
-         \nPress \"Crash it\" there, or run: judge-relay actors crash ResultApplier --how panic --all\
-         \nIts sixth crash within a minute ends the whole service, which comes back too.\
+         \n\nYou can crash an actor yourself and watch it come back at {base}/dashboard/actors\
+         \nClick \"Crash it\" on that page, or run: judge-relay actors crash ResultApplier --how panic --all\
+         \nIf an actor crashes six times within a minute, the whole service exits and is restarted.\
          \n\
          \nThe demo runs until Ctrl-C."
     );

@@ -19,7 +19,7 @@ const INTERRUPTED: u8 = 130;
 pub enum DrillCommand {
     /// List the drills with their descriptions.
     List,
-    /// Run drills on this machine, one after another. Needs no configuration.
+    /// Run drills on this machine, one after another. You don't need to configure anything.
     Run(RunOptions),
     /// A sandbox that `real-programs` starts and kills.
     #[command(hide = true)]
@@ -32,47 +32,58 @@ pub enum DrillCommand {
 /// Which drills, and how.
 #[derive(Args)]
 pub struct RunOptions {
-    /// Names of drills; `drill list` shows them.
+    /// The names of the drills to run. To see them all, use `drill list`.
     #[arg(required_unless_present = "all", conflicts_with = "all", value_parser = named)]
     names: Vec<&'static Drill>,
-    /// Run every drill. What they need is checked before the first one starts.
+    /// Run every drill. All of their requirements are checked before the first one starts.
     #[arg(long)]
     all: bool,
-    /// Random seed. The same seed injects the same faults in the same order.
+    /// The random seed. The same seed injects the same faults in the same order.
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
-    /// Number of submissions. Some drills send more, or scale their stages by it; `drill list` says which
-    /// [default: depends on the drill].
+    /// The number of submissions. Some drills send more than this or use it to scale their stages, as noted in `drill
+    /// list` [default: depends on the drill].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     count: Option<u32>,
-    /// Number of replicas [default: depends on the drill].
+    /// The number of replicas [default: depends on the drill].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=16))]
     replicas: Option<u32>,
-    /// Spread the submissions over this many seconds [default: depends on the drill]. Without --count, their number scales with it.
+    /// Spread the submissions over this many seconds [default: depends on the drill]. Unless you use --count, the
+    /// number of submissions scales with the duration.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..=86_400))]
     duration: Option<u32>,
-    /// Run only this variant; `drill list` shows the drills that have variants.
+    /// Run only this variant. To see which drills have variants, use `drill list`.
     #[arg(long, value_name = "NAME", conflicts_with = "all")]
     variant: Option<String>,
-    /// For a debug build or a busy machine: use smaller replicas, report times, and fail only on lost, doubled, wrong or stuck work.
+    /// Use smaller replicas, report timings without enforcing them, and fail only if work is lost, doubled, wrong or
+    /// stuck. This is meant for a debug build or a busy machine.
     #[arg(long)]
     short: bool,
     /// Print the result as JSON.
     #[arg(long)]
     json: bool,
-    /// Also write drills.json, drills.html and the logs of the replicas into this directory.
+    /// Also write drills.json, drills.html and the replicas' logs to this directory.
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
 }
 
 /// The end of `--help`.
-pub const HELP: &str = "Each drill of `drill run` starts a private PostgreSQL and Redis, several replicas and a fake judge (`real-programs`, `standby` and `links`: the judger, with a local sandbox). It submits continuously with idempotency keys, retrying after a 503 or a timeout, and injects faults into the real processes. When all work is finished, an oracle checks every guarantee against the tables, the streams and the judge's records. A drill needs no configuration and leaves nothing behind, even after Ctrl-C.
+pub const HELP: &str = "\
+With `drill run`, each drill starts a private PostgreSQL and Redis, several replicas and a fake judge. The \
+`real-programs`, `standby` and `links` drills use the judger with a local sandbox instead of the fake judge. A drill \
+submits continuously with idempotency keys, retrying after a 503 or a timeout, while it injects faults into the real \
+processes. When all the work is finished, it checks every guarantee against the tables, the streams and the judge's \
+records. Drills don't need any configuration, and they clean up after themselves even if you press Ctrl-C.
 
-The fake judge repeats failed callbacks after 2 to 3.5 s, not after 40 to 70 s as heng-controller does. Retry delays and deadlines are also shorter than in production, so recovery is faster here.
+The fake judge retries failed callbacks after 2 to 3.5 seconds, whereas heng-controller waits 40 to 70 seconds. \
+Retry delays and deadlines are also shorter than in production, so recovery is faster in a drill.
 
-PostgreSQL and Redis must be installed, not running: apt-get install postgresql redis-server. Use a release build for meaningful timings. A drill or variant that misses only limits of speed while the host steals processor time is repeated, and the report says so.
+PostgreSQL and Redis must be installed, but they don't need to be running. To install them, run `apt-get install \
+postgresql redis-server`. For meaningful timings, use a release build. If a drill or variant misses only its speed \
+limits while the host is stealing CPU time, it's rerun, and the report says so.
 
-Exit codes: 0 every drill's oracle is clean, 1 one is not or software is missing (the output says why), 130 Ctrl-C.";
+Exit codes: 0 if every drill passed its checks, 1 if one didn't or required software is missing (the output says \
+why), 130 after Ctrl-C.";
 
 fn named(name: &str) -> Result<&'static Drill, String> {
     let found = DRILLS.iter().find(|drill| drill.name == name);

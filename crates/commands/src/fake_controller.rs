@@ -16,76 +16,80 @@ use judge_relay_fake_controller::{Config, JournalDetail, Key, Switches, Timing};
 /// The options of the fake judge.
 #[derive(Args)]
 pub struct FakeControllerOptions {
-    /// The address to listen on; port 0 picks a free port.
+    /// The address to listen on. Use port 0 to pick a free port.
     #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:8081")]
     listen: SocketAddr,
-    /// The path prefix of every route, like the one that a proxy adds to heng-controller.
+    /// The path prefix for every route, like the one that a proxy adds in front of heng-controller.
     #[arg(long, value_name = "PATH", default_value = "/c/v1")]
     prefix: String,
-    /// Scales retry delays and judging times: 1 is real time (failed callbacks are retried after 40 to 70 s), 0.01 is
-    /// 100 times faster.
+    /// A multiplier for retry delays and judging times. At 1, everything runs in real time, and failed callbacks are
+    /// retried after 40 to 70 seconds. At 0.01, it runs 100 times faster.
     #[arg(long, value_name = "FACTOR", default_value_t = 1.0)]
     time_scale: f64,
-    /// Random seed. The same seed gives the same behaviour.
+    /// The random seed. The same seed produces the same behavior.
     #[arg(long, value_name = "SEED", default_value_t = 1)]
     seed: u64,
-    /// How many jobs are judged at the same time; 0 means that no worker is connected [default: that of the switches file, else 16].
+    /// How many jobs to judge concurrently. Use 0 to simulate having no workers connected [default: the value in the
+    /// switches file, or 16].
     #[arg(long, value_name = "N")]
     judgers: Option<usize>,
-    /// How many of the workers fail every job at once [default: that of the switches file, else 0].
+    /// How many of the workers fail every job immediately [default: the value in the switches file, or 0].
     #[arg(long, value_name = "N")]
     broken_judgers: Option<usize>,
-    /// How many seconds a judging takes, before --time-scale [default: that of the switches file, else 0.5].
+    /// How many seconds it takes to judge a job, before --time-scale is applied [default: the value in the switches
+    /// file, or 0.5].
     #[arg(long, value_name = "SECONDS")]
     judge_time: Option<f64>,
-    /// How many callbacks are in flight at the same time; the real one has one per process [default: that of the
-    /// switches file, else 1].
+    /// How many callbacks to send concurrently. The real heng-controller sends one at a time per process [default: the
+    /// value in the switches file, or 1].
     #[arg(long, value_name = "N")]
     callback_workers: Option<usize>,
-    /// The access key that may create jobs.
+    /// The access key that's allowed to create jobs.
     #[arg(long, value_name = "KEY", env = "HENG_AK", default_value = Config::ACCESS_KEY)]
     access_key: String,
-    /// Its secret.
+    /// The secret key that goes with --access-key.
     #[arg(long, value_name = "KEY", env = "HENG_SK", hide_env_values = true, default_value = Config::SECRET_KEY)]
     secret_key: String,
-    /// The access key that may read GET /judger/systemStatus.
+    /// The access key that's allowed to call GET /judger/systemStatus.
     #[arg(long, value_name = "KEY", env = "HENG_OBSERVER_AK", default_value = Config::OBSERVER_ACCESS_KEY)]
     observer_access_key: String,
-    /// Its secret.
+    /// The secret key that goes with --observer-access-key.
     #[arg(long, value_name = "KEY", env = "HENG_OBSERVER_SK", hide_env_values = true, default_value = Config::OBSERVER_SECRET_KEY)]
     observer_secret_key: String,
-    /// A JSON file with switches, of the form that GET /_fake/switches shows; those left out stay as they are.
+    /// A JSON file of switches, in the format that GET /_fake/switches returns. Any switches that you leave out keep
+    /// their values.
     #[arg(long, value_name = "FILE")]
     switches: Option<PathBuf>,
 }
 
 /// The end of `--help`.
 pub const HELP: &str = "\
-It implements heng-controller's protocol: it checks signatures, takes jobs, and sends updates and a finish to the callback \
-URLs, with retries. It judges nothing: the verdict comes from a comment in the submitted source, or is random.
+The fake judge implements heng-controller's protocol. It checks signatures, accepts jobs, and sends updates and a \
+result to the callback URLs, retrying if necessary. It doesn't actually judge anything. The verdict comes from a \
+comment in the submitted source code, or is random if there isn't one.
 
-Directives, in a comment in any language, up to the end of the line:
-  // verdict: accepted              any verdict, or short: ac wa pe tle mle ole re ce
-  // verdict: wrong_answer, case 2  only the second case is like that
-  // verdict: tle, slow 3s          judging takes three seconds longer
-  // verdict: ac, download 2s       the first update comes two seconds after the job took its place
-  // verdict: system_error          the judge itself fails; also system_compile_error, unjudged
-  // verdict: never                 no finish ever comes
+You can put these directives in a comment in any language. A directive runs to the end of the line.
+  // verdict: accepted              Any verdict, or an abbreviation: ac wa pe tle mle ole re ce
+  // verdict: wrong_answer, case 2  Only the second case gets this verdict
+  // verdict: tle, slow 3s          Judging takes three seconds longer
+  // verdict: ac, download 2s       The first update comes two seconds after the job gets a slot
+  // verdict: system_error          The judge itself fails (also system_compile_error and unjudged)
+  // verdict: never                 The result never arrives
 
-Control routes, without authentication:
-  GET  /_fake/ledger    its counters and pending work
-  GET  /_fake/switches  all faults and how often they occur
-  PUT  /_fake/switches  changes those that the JSON object names
-  POST /_fake/restart   it dies and comes back: {\"flush\": true, \"lose_held\": false, \"down_seconds\": 3}
-  POST /_fake/flush     it forgets all jobs and runs on: {\"keep_keys\": true}
-  POST /_fake/keys      knows its keys again after a flush
+These routes control the fake judge and don't require authentication:
+  GET  /_fake/ledger    Show its counters and pending work
+  GET  /_fake/switches  Show all faults and how often they occur
+  PUT  /_fake/switches  Change the switches named in the JSON object
+  POST /_fake/restart   Crash and come back: {\"flush\": true, \"lose_held\": false, \"down_seconds\": 3}
+  POST /_fake/flush     Forget all jobs but keep running: {\"keep_keys\": true}
+  POST /_fake/keys      Restore its keys after a flush
 
-The next three jobs lose their answer, one in ten is finished twice:
+For example, to lose the responses for the next three jobs and send one in ten results twice:
   curl -X PUT http://127.0.0.1:8081/_fake/switches -H 'Content-Type: application/json' \\
        -d '{\"create.lose_answer\": {\"when\": {\"next\": 3}, \"how\": \"reset\"},
             \"cb.dup_finish\": {\"when\": {\"chance\": 0.1}}}'
 
-It prints the base URL to give to a service as HENG_BASE_URL, and runs until Ctrl-C.";
+The command prints the base URL to use as the service's HENG_BASE_URL, then runs until you press Ctrl-C.";
 
 /// Runs it until a signal.
 pub fn fake_controller(options: FakeControllerOptions) -> ExitCode {

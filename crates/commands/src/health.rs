@@ -18,8 +18,8 @@ const LISTEN: &str = "JUDGE_RELAY_LISTEN";
 
 #[derive(Args)]
 pub struct HealthOptions {
-    /// An http:// URL that answers 2xx while all is well, such as the judger's /readyz [default: /readyz at
-    /// JUDGE_RELAY_PROBE_LISTEN or JUDGE_RELAY_LISTEN].
+    /// An http:// URL that returns a 2xx status when everything is healthy, such as the judger's /readyz [default:
+    /// /readyz at JUDGE_RELAY_PROBE_LISTEN or JUDGE_RELAY_LISTEN].
     #[arg(long)]
     url: Option<String>,
 }

@@ -10,17 +10,18 @@ use judge_relay_cli::out;
 use judge_relay_cli::output::fail;
 use judge_relay_installation_drill::{self as installation_drill, InstallationReport, Settings};
 
-pub const HELP: &str =
-    "Needs the service's JUDGE_RELAY_ADMIN_TOKEN in the environment. It submits with a token of its own, \
-which it revokes at the end. Actors panic in replicas with JUDGE_RELAY_DRILLS=true, and restart in order in the others.
+pub const HELP: &str = "\
+Set JUDGE_RELAY_ADMIN_TOKEN to the same value as for the service. The drill creates its own token to submit with and \
+revokes it at the end. In replicas that have JUDGE_RELAY_DRILLS=true, it makes the actors panic. In other replicas, \
+it restarts them gracefully.
 
-Exit codes: 0 every actor came back, and every submission got one right verdict and one event; 1 otherwise.";
+Exit codes: 0 if every actor came back and every submission got one correct verdict and one event, 1 otherwise.";
 
 #[derive(Args)]
 pub struct InstallationOptions {
     #[command(flatten)]
     settings: Settings,
-    /// Print the result as one line of JSON.
+    /// Print the result as a single line of JSON.
     #[arg(long)]
     json: bool,
 }

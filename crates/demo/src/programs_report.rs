@@ -96,7 +96,7 @@ impl ProgramsReport {
     /// The text for people. It ends with the count.
     pub fn table(&self) -> String {
         if self.programs.is_empty() {
-            return "Nothing was judged: JUDGER_ONLY_LANGUAGES leaves out the demo's C, C++ and Python.".to_owned();
+            return "Nothing was judged: the demo needs C, C++ or Python in JUDGER_ONLY_LANGUAGES.".to_owned();
         }
         let row = |one: &Judged| {
             let mark = if one.problem().is_none() { "✓" } else { "✗" };
@@ -107,7 +107,7 @@ impl ProgramsReport {
         let rows: Vec<Vec<String>> = self.programs.iter().map(row).collect();
         let mut text = table(&["", "language", "program", "verdict", "ms", "MiB"], &rows) + "\n\n";
         if !self.crashes.is_empty() {
-            text += "While the quick ones were submitted and judged again and again:\n";
+            text += "While the demo kept resubmitting the quick programs:\n";
             for Crash { what, how, back_after_seconds } in &self.crashes {
                 text += &format!("   {what:<16}  {how:<10}  and was back after {back_after_seconds:.1} s\n");
             }

@@ -22,8 +22,8 @@ use super::programs_report::{Judged, ProgramsReport};
 use super::progress::Display;
 use super::{LOOK_EVERY, STANDSTILL, crashes};
 
-const ALTERNATIVES: &str = "Alternatives: --judge URL uses a go-judge (docs/operating/judges.md). Without --judge the demo needs no sandbox, \
-    and only imitates judging.";
+const ALTERNATIVES: &str = "You can also use a go-judge server with --judge URL (see docs/operating/judges.md). \
+    Without --judge, the demo only simulates judging and doesn't need a sandbox.";
 /// A go-judge that has a fault for this long is not merely starting.
 const FAULT_LIMIT: Duration = Duration::from_secs(8);
 /// During the crashes, programs are submitted again to keep at least this many submissions open.

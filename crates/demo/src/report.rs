@@ -155,7 +155,7 @@ impl DemoReport {
         }
         text.push('\n');
         match self.problems.split_first() {
-            None => text.push_str("Every count agrees.\n"),
+            None => text.push_str("All the counts add up.\n"),
             Some(_) => self.problems.iter().for_each(|problem| writeln!(text, "✗ {problem}.").unwrap_or_default()),
         }
         text
@@ -259,9 +259,12 @@ fn figures(report: &DemoReport) -> Vec<Line> {
     verdicts.sort_by_key(|(_, count)| -**count);
     lines.extend(verdicts.into_iter().map(|(verdict, count)| (format!("judged {verdict}"), count.to_string())));
     lines.push(("parked".to_owned(), totals.parked.to_string()));
-    lines.push(("submit to POST: median, 99 %".to_owned(), milliseconds(totals.to_post_p50_ms, totals.to_post_p99_ms)));
+    lines.push((
+        "time to reach the judge (median, p99)".to_owned(),
+        milliseconds(totals.to_post_p50_ms, totals.to_post_p99_ms),
+    ));
     let to_verdict = milliseconds(totals.to_verdict_p50_ms, totals.to_verdict_p99_ms);
-    lines.push(("submit to verdict: median, 99 %".to_owned(), to_verdict));
+    lines.push(("time to verdict (median, p99)".to_owned(), to_verdict));
     if let Some(span) = totals.span_seconds {
         lines.push(("first commit to last verdict".to_owned(), format!("{span:.1} s")));
     }
@@ -273,22 +276,19 @@ fn faults(report: &DemoReport) -> Vec<Line> {
     let line = |name: &str, value: String| (name.to_owned(), value);
     let refused: u64 = counters.refusals.values().sum();
     vec![
+        line("client requests (total, retried)", format!("{}, {}", report.client.requests, report.client.tried_again)),
         line(
-            "client: requests, of them sent again",
-            format!("{}, {}", report.client.requests, report.client.tried_again),
+            "reused keys (replayed, rejected with 409)",
+            format!("{}, {}", report.client.replays, report.client.refused),
         ),
-        line("idempotency: replays, refusals (409)", format!("{}, {}", report.client.replays, report.client.refused)),
+        line("attempts (total, system errors)", format!("{}, {}", report.tables.attempts, report.tables.system_errors)),
+        line("judge requests (total, rejected with 429)", format!("{}, {refused}", counters.created + refused)),
+        line("judge responses lost", report.controller.answers_lost.to_string()),
         line(
-            "attempts, of them ending in a system error",
-            format!("{}, {}", report.tables.attempts, report.tables.system_errors),
-        ),
-        line("fake judge: POSTs, of them turned away (429)", format!("{}, {refused}", counters.created + refused)),
-        line("fake judge: jobs whose answer it lost", report.controller.answers_lost.to_string()),
-        line(
-            "fake judge: callbacks, of them failed",
+            "callbacks (total, failed)",
             format!("{}, {}", counters.updates_tried + counters.finishes_tried, counters.callbacks_failed),
         ),
-        line("finishes that came again, the same", report.tables.duplicates.to_string()),
-        line("finishes that came again, different", report.tables.conflicts.to_string()),
+        line("duplicate results", report.tables.duplicates.to_string()),
+        line("conflicting results", report.tables.conflicts.to_string()),
     ]
 }

@@ -38,31 +38,33 @@ const CLEAN_UP_LIMIT: Duration = Duration::from_secs(12);
 /// What to drill, and how.
 #[derive(Args)]
 pub struct Settings {
-    /// The service: http://judge-relay:8080.
+    /// The service's URL, such as http://judge-relay:8080.
     #[arg(long, value_parser = service_url)]
     url: Url,
-    /// A PEM file of certificate authorities for that URL, beside the system's.
+    /// A PEM file of certificate authorities to trust for that URL, in addition to the system's.
     #[arg(long, value_name = "FILE")]
     ca_file: Option<PathBuf>,
-    /// The drill's tenant. Nothing else may use it.
+    /// The tenant to run the drill in. It must not be used for anything else.
     #[arg(long, default_value = NAME, value_parser = parse_id)]
     tenant: String,
-    /// The lane of the submissions.
+    /// The lane to queue the submissions in.
     #[arg(long, default_value = "default")]
     lane: String,
-    /// The language of the programs. By default, the first of cpp, c and python that the judge offers.
+    /// The language of the programs. Defaults to the first of cpp, c and python that the judge offers.
     #[arg(long, value_enum)]
     language: Option<Language>,
-    /// Submissions per second. The load pauses while those of 30 s have no verdict.
+    /// The number of submissions per second. The load pauses whenever 30 seconds' worth of submissions are waiting for
+    /// a verdict.
     #[arg(long, value_name = "N", default_value_t = 2, value_parser = value_parser!(u32).range(1..=100))]
     rate: u32,
-    /// The longest wait for an answer of the API, for an actor, and for the last verdicts.
+    /// How long to wait for an API response, for an actor and for the final verdicts.
     #[arg(long, value_name = "SECONDS", default_value_t = 300, value_parser = value_parser!(u64).range(1..=3_600))]
     wait: u64,
-    /// Touch no actor, so that you can disturb the installation yourself. The first SIGTERM or Ctrl-C ends the load, and the check follows.
+    /// Leave the actors alone, so that you can disrupt the installation yourself. The first SIGTERM or Ctrl-C stops the
+    /// load and starts the check.
     #[arg(long)]
     load_only: bool,
-    /// With --load-only: end the load after this time.
+    /// With --load-only, stop the load after this many seconds.
     #[arg(long, value_name = "SECONDS", requires = "load_only", default_value_t = 3_600, value_parser = value_parser!(u64).range(1..=43_200))]
     duration: u64,
 }

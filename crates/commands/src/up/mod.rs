@@ -20,19 +20,21 @@ use judge_relay_stack::{
 
 /// The end of `--help`.
 pub const HELP: &str = "\
-Runs until Ctrl-C or SIGTERM, logs to standard error, and restarts a part that dies, and a judger or service that \
-is frozen for 60 s. PostgreSQL and Redis (or Valkey) must be installed, not running.
+This command runs until it gets Ctrl-C or SIGTERM, and it logs to standard error. It restarts any part that dies, \
+and it also restarts the judger or the service if either is frozen for 60 seconds. PostgreSQL and Redis (or Valkey) \
+must be installed, but they don't need to be running.
 
-The first start writes secrets and the address, usually 127.0.0.1:8080, into DIR/settings.env. The variables of `serve` \
-and `judger` apply, from the environment or else from that file: JUDGE_RELAY_LISTEN changes the address, and \
-DATABASE_URL, REDIS_URL or HENG_BASE_URL replaces a part with another server. Temporary files go to TMPDIR, by \
-default /var/tmp.
+On the first start, it writes the secrets and the address (usually 127.0.0.1:8080) to DIR/settings.env. You can set \
+the variables for `serve` and `judger` in that file or in the environment, which takes precedence. To change the \
+address, set JUDGE_RELAY_LISTEN. To replace a part with another server, set DATABASE_URL, REDIS_URL or \
+HENG_BASE_URL. Temporary files go in TMPDIR, which defaults to /var/tmp.
 
-The operator commands find it through JUDGE_RELAY_DATA=DIR. `source DIR/env.sh` sets that, RELAY and TOKEN.
+To point the operator commands at this installation, set JUDGE_RELAY_DATA=DIR. Running `source DIR/env.sh` sets that \
+variable for you, along with RELAY and TOKEN.
 
-RUST_LOG=info adds the details of the start to the log, such as why a language is missing.
+To log more details about startup, such as why a language is missing, set RUST_LOG=info.
 
-Exit codes: 0 after a signal, 1 it cannot start.";
+Exit codes: 0 after a signal, 1 if the installation can't start.";
 
 /// The default of `RUST_LOG`: that of `serve`, without the modules that describe an ordinary start.
 const LOG: &str = "warn,judge_relay=info,judge_relay::commands::serve=warn,judge_relay::commands::judger=warn,\
@@ -45,18 +47,18 @@ const UNOPTIMISED: &str = "This build is not optimised, so it needs much more pr
 
 #[derive(Args)]
 pub struct UpOptions {
-    /// The folder for all data and secrets. The first start makes it.
+    /// The folder for all data and secrets. It's created on the first start.
     #[arg(long, env = DATA_VARIABLE, value_name = "DIR")]
     data: PathBuf,
-    /// Where programs run: `local` or URLs of go-judge, comma-separated; each may end in =SLOTS. For the open
-    /// internet, use only go-judge [default: JUDGER_SANDBOX, or local].
+    /// Where to run programs, as a comma-separated list of `local` and go-judge URLs. Each can end in =SLOTS. For a
+    /// public site, use only go-judge [default: JUDGER_SANDBOX, or local].
     #[arg(long, value_name = "local|URL", value_parser = sandboxes)]
     judge: Option<String>,
-    /// Let PostgreSQL also listen on this port of 127.0.0.1, for roles that you create with a password
-    /// [default: JUDGE_RELAY_POSTGRES_PORT, or none].
+    /// Make PostgreSQL also listen on this port on 127.0.0.1, for roles that you create with a password [default:
+    /// JUDGE_RELAY_POSTGRES_PORT, or none].
     #[arg(long, value_name = "PORT", value_parser = port)]
     postgres_port: Option<u16>,
-    /// Start only PostgreSQL and Redis, to work on the database alone.
+    /// Start only PostgreSQL and Redis, so that you can work on the database by itself.
     #[arg(long)]
     stores_only: bool,
 }
