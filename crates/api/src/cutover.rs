@@ -9,13 +9,16 @@ use utoipa::ToSchema;
 
 use super::call::{Call, Reply, Submit};
 
-/// Cancels an idempotency key and its open submission, even if the key has not arrived. Later requests with it get 409.
+/// Cancels an idempotency key and its open submission, even if the key hasn't arrived yet. Later requests with this key
+/// are rejected with a 409.
 #[utoipa::path(
     post, path = "/v1/keys:cancel", tag = "cutover",
     request_body(content = CancelKey),
     responses(
-        (status = 200, description = "It gets no live verdict; the old pipeline may judge it", body = CancelledKey),
-        (status = 409, description = "It has a live verdict; the old pipeline must not judge it"),
+        (status = 200, description = "The key won't get a live verdict, so the old pipeline can judge the \
+            submission", body = CancelledKey),
+        (status = 409,
+         description = "The key already has a live verdict, so the old pipeline must not judge the submission"),
     ),
 )]
 pub async fn cancel_key(call: Call<Submit>, body: web::Payload) -> Reply {
@@ -24,14 +27,15 @@ pub async fn cancel_key(call: Call<Submit>, body: web::Payload) -> Reply {
     Ok(HttpResponse::Ok().json(cancelled))
 }
 
-/// What became of old verdicts.
+/// The outcome of attaching old verdicts.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct OldVerdictsAnswer {
-    /// In the order of the request.
+    /// One outcome for each item, in the same order as in the request.
     pub items: Vec<Attachment>,
 }
 
-/// Attaches the old pipeline's verdicts to shadow submissions. It can be repeated, and never changes a live submission.
+/// Attaches the old pipeline's verdicts to shadow submissions. This request is safe to retry, and it never changes a
+/// live submission.
 #[utoipa::path(
     post, path = "/v1/old-verdicts", tag = "cutover",
     request_body(content = AttachVerdicts),

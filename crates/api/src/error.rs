@@ -115,27 +115,27 @@ pub enum ApiError {
     Internal,
 }
 
-/// The body of every error (RFC 9457).
+/// The body of every error response (RFC 9457).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct ProblemDetails {
-    /// Names the kind of error; stable, for programs.
+    /// Identifies the kind of error. The value is stable, so your code can rely on it.
     #[serde(rename = "type")]
     #[schema(example = "urn:judge-relay:invalid-request")]
     pub kind: String,
-    /// A short description of the kind of error, the same for every occurrence.
+    /// A short description of this kind of error. It's the same every time the error occurs.
     pub title: String,
-    /// The HTTP status.
+    /// The HTTP status code.
     pub status: u16,
-    /// What happened this time and what to do.
+    /// What went wrong in this case and what you can do about it.
     pub detail: String,
-    /// Everything that is wrong with the request.
+    /// Everything that's wrong with the request.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub problems: Vec<InvalidField>,
-    /// The submission that owns the idempotency key.
+    /// The submission that the idempotency key belongs to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub submission_id: Option<String>,
-    /// Seconds after which the same request may be sent again.
+    /// The number of seconds to wait before you retry the request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retry_after: Option<u32>,
     /// The oldest cursor that the feed accepts.

@@ -28,11 +28,11 @@ const PAGE_DEFAULT: u16 = 100;
 /// A page of the feed.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct EventPage {
-    /// The events, in the order of the log.
+    /// The events, in the order they were logged.
     pub items: Vec<Event>,
-    /// The value of `after` for the next request. Store it also when `items` is empty.
+    /// Pass this cursor as `after` in your next request. Store it even if `items` is empty.
     pub next: String,
-    /// Did the page end at its limit?
+    /// Whether the page ended because it reached its limit.
     pub has_more: bool,
 }
 
@@ -44,21 +44,23 @@ const READER_RULE: &str =
 query! {
     /// Which events, and how long to wait for one.
     pub struct FeedQuery {
-        /// `next` of the previous page. Without it the feed begins at the oldest event; with `now`, after the newest
+        /// The `next` value from the previous page, or `now` to start after the newest event. If you leave it out, the
+        /// feed starts at the oldest event
         #[param(value_type = Option<String>)]
         after: Option<After> = parsed(AFTER_RULE, parse_after),
-        /// Seconds to wait if there is no event; 0 by default
+        /// How many seconds to wait if there aren't any new events. The default is 0
         #[param(maximum = 60)]
         wait: Option<u16> = number(0, SECONDS_MAX),
-        /// Most events of the page; 100 by default
+        /// The maximum number of events on the page. The default is 100
         #[param(minimum = 1, maximum = 500)]
         limit: Option<u16> = number(1, 500),
-        /// A name under which `after` is stored, so that operators see this reader's lag
+        /// A name for this reader. The service stores `after` under this name so that operators can see how far behind
+        /// the reader is
         reader: Option<String> = parsed(READER_RULE, |name| is_reader_name(name).then(|| name.to_owned())),
-        /// Add cases and compiler message to verdicts
+        /// Include the cases and the compiler's message with each verdict
         #[param(value_type = Option<bool>)]
         details: bool = flag(),
-        /// Include SubmissionJudging events. They are recorded from the first such request on
+        /// Include `SubmissionJudging` events. The service starts recording them when you first ask for them
         #[param(value_type = Option<bool>)]
         judging: bool = flag(),
     }
@@ -72,13 +74,15 @@ fn parse_after(text: &str) -> Option<After> {
     }
 }
 
-/// Returns the tenant's next events, or waits for one. Delivery is at least once, and in order per submission.
+/// Returns the tenant's next events, or waits for one to arrive. Each event is delivered at least once, and events for
+/// the same submission arrive in order.
 #[utoipa::path(
     get, path = "/v1/events", tag = "events",
     responses(
-        (status = 200, description = "A page, which may be empty", body = EventPage),
+        (status = 200, description = "A page of events, which may be empty", body = EventPage),
         (status = 410,
-            description = "Retention has deleted events after the cursor; `oldest_cursor` is the oldest valid one"),
+            description = "Retention has deleted some events after your cursor. The oldest valid cursor is in \
+                `oldest_cursor`"),
         (status = 503, description = WAIT_REFUSED),
     ),
 )]
@@ -135,16 +139,16 @@ async fn read_page(api: &Api, caller: &Caller, query: &FeedQuery) -> Result<(Eve
     Ok((EventPage { items, next: page.next.to_string(), has_more: page.has_more }, page.next))
 }
 
-/// Returns all cases and the compiler message of one generation's verdict. This is the `details_url` of an event.
+/// Returns all the cases and the compiler's message for one generation's verdict. An event's `details_url` points here.
 #[utoipa::path(
     get, path = "/v1/submissions/{id}/results/{generation}", tag = "submissions",
     params(
-        ("id" = uuid::Uuid, Path, description = "The submission's id"),
+        ("id" = uuid::Uuid, Path, description = "The submission's ID"),
         ("generation" = i32, Path, description = "The generation of the verdict"),
     ),
     responses(
         (status = 200, description = "The details", body = Details),
-        (status = 404, description = "The tenant has no such verdict, or its report has expired"),
+        (status = 404, description = "The verdict doesn't exist in this tenant, or its report has expired"),
     ),
 )]
 pub async fn read_result(call: Call<Read>, path: web::Path<(String, String)>) -> Reply {

@@ -5,7 +5,7 @@ use judge_relay_operations::delivery::languages::{self, LanguageList};
 
 use crate::call::{Call, Read, Reply};
 
-/// Lists the languages that work now, with their versions.
+/// Lists the languages that currently work, with their versions.
 #[utoipa::path(
     get, path = "/v1/languages", tag = "submissions",
     responses((status = 200, description = "The languages", body = LanguageList)),

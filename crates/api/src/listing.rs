@@ -25,16 +25,18 @@ const EXTERNAL_IDS_MAX: usize = 100;
 /// A page of submissions.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct SubmissionList {
-    /// The submissions, newest first. If few match, a short or empty page can still have a next one.
+    /// The submissions, newest first. If only a few match, you may get a short or empty page before you've reached the
+    /// end.
     pub items: Vec<SubmissionSummary>,
-    /// The value of `after` for the next page; null on the last one.
+    /// Pass this as `after` to get the next page. Null on the last page.
     pub next: Option<String>,
-    /// The URL of the next page; null on the last one.
+    /// The URL of the next page. Null on the last page.
     pub next_url: Option<String>,
-    /// Present if the search by `q` stopped at its limit. The next page continues it.
+    /// Present if the search for `q` reached its limit. The search continues on the next page.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub search_incomplete: bool,
-    /// Present while the index for `search` and `language` has a backlog, so that matches may be missing.
+    /// Present while the index for `search` and `language` is catching up. During this time, some matches may be
+    /// missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub indexing: bool,
 }
@@ -42,47 +44,51 @@ pub struct SubmissionList {
 query! {
     /// Which submissions.
     pub struct SubmissionsQuery {
-        /// Of this user.
+        /// Only submissions from this user.
         user_id: Option<String> = id(),
-        /// For this problem.
+        /// Only submissions for this problem.
         problem_id: Option<String> = id(),
-        /// In this contest.
+        /// Only submissions in this contest.
         contest_id: Option<String> = id(),
-        /// In this course.
+        /// Only submissions in this course.
         course_id: Option<String> = id(),
         /// With this id of the site's own. Repeat the parameter, up to 100 times, to match any of several.
         #[param(schema_with = external_ids_schema)]
         external_id: Option<String> = id(),
-        /// In this lane.
+        /// Only submissions in this lane.
         lane: Option<String> = lane(),
-        /// pending, judging, judged, parked or cancelled; open: one of pending, judging, parked; excluded: left out of
-        /// the counters.
+        /// Only submissions in this state: `pending`, `judging`, `judged`, `parked` or `cancelled`. You can also use
+        /// `open` to match pending, judging and parked submissions, or `excluded` to match the ones that are left out
+        /// of the counters.
         state: Option<String> = word(&selection::states()),
-        /// With this current verdict.
+        /// Only submissions with this current verdict.
         verdict: Option<String> = word(&Verdict::ALL.map(Verdict::as_str)),
-        /// Submitted at this time or later: 2030-01-31T12:00:00Z.
+        /// Only submissions made at or after this time, such as `2030-01-31T12:00:00Z`.
         #[param(value_type = Option<String>)]
         from: Option<DateTime<Utc>> = time(),
-        /// Submitted before this time.
+        /// Only submissions made before this time.
         #[param(value_type = Option<String>)]
         to: Option<DateTime<Utc>> = time(),
-        /// Pending or judging, and unchanged for longer than this many seconds.
+        /// Only pending or judging submissions that haven't changed for more than this many seconds.
         stuck_seconds: Option<i32> = seconds(),
-        /// True: judged or queued with an older version of an uploaded problem. False: with its current version.
+        /// If true, only submissions that were judged or queued with an older version of an uploaded problem. If false,
+        /// only those that use its current version.
         outdated: Option<bool> = boolean(),
-        /// A complete external id, the last 12 digits of a submission's id, or the first six or more digits of a
-        /// submission, attempt or event id. The first digits are a time, so they match many submissions.
+        /// An ID to look for. It can be a complete external ID, the last 12 digits of a submission ID, or at least the
+        /// first six digits of a submission, attempt or event ID. The first digits encode a time, so they match many
+        /// submissions.
         q: Option<String> = text(),
-        /// `next` of the previous page.
+        /// The `next` value from the previous page.
         #[param(value_type = Option<String>)]
         after: Option<Uuid> = cursor(),
-        /// Page size, 1 to 200; default 50.
+        /// The page size, from 1 to 200. The default is 50.
         #[param(value_type = Option<i64>)]
         limit: i64 = page_size(),
-        /// The same, or words that are each part of the external id or of the id or name of the user, problem or
-        /// contest. Order, case and accents are ignored; double quotes keep words together.
+        /// Anything that `q` accepts, or words to search for. Each word must appear in the external ID, or in the ID or
+        /// name of the user, problem or contest. Word order, case and accents are ignored. To search for a phrase, put
+        /// it in double quotes.
         search: Option<String> = text(),
-        /// With this `environment.language` of the submitted program.
+        /// Only submissions whose program has this `environment.language`.
         language: Option<String> = id(),
     }
 }
@@ -159,11 +165,11 @@ impl From<SubmissionsQuery> for Listing {
     }
 }
 
-/// Lists submissions of the tenant, newest first. All given conditions must match.
+/// Lists the tenant's submissions, newest first. A submission must match every filter that you specify.
 #[utoipa::path(
     get, path = "/v1/submissions", tag = "submissions",
     responses(
-        (status = 200, description = "A page", body = SubmissionList),
+        (status = 200, description = "One page of the list", body = SubmissionList),
         (status = 503, description = REPORT_REFUSED),
     ),
 )]
@@ -195,13 +201,13 @@ async fn read_page(api: &Api, tenant: &str, request: &HttpRequest, query: QueryS
     }))
 }
 
-/// Counts the submissions that match. Counts above 10,000 are estimates and are marked as such.
+/// Counts the matching submissions. Counts above 10,000 are estimates and are marked as such.
 ///
-/// It takes the same parameters as the list, but `limit` does not change the count.
+/// This route accepts the same parameters as the list, but `limit` doesn't affect the count.
 #[utoipa::path(
     get, path = "/v1/submissions:count", tag = "submissions",
     responses(
-        (status = 200, description = "How many", body = Count),
+        (status = 200, description = "The number of matching submissions", body = Count),
         (status = 503, description = REPORT_REFUSED),
     ),
 )]

@@ -65,19 +65,19 @@ pub(super) async fn wait_for_change(
 /// A signed URL for a browser.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct LiveUrl {
-    /// Path and query. Prepend the address under which the browser reaches this service.
+    /// The URL's path and query. Prepend the address that the browser uses to reach this service.
     pub url: String,
-    /// When it stops working.
+    /// When the URL expires.
     pub expires_at: DateTime<Utc>,
 }
 
-/// Signs a URL with which a browser can follow this submission's status for ten minutes, without a token.
+/// Returns a signed URL that lets a browser follow this submission's status for ten minutes without a token.
 #[utoipa::path(
     get, path = "/v1/submissions/{id}/live-url", tag = "submissions",
-    params(("id" = Uuid, Path, description = "The submission's id")),
+    params(("id" = Uuid, Path, description = "The submission's ID")),
     responses(
         (status = 200, description = "The URL", body = LiveUrl),
-        (status = 404, description = "The tenant has no such submission"),
+        (status = 404, description = "The submission doesn't exist in this tenant"),
     ),
 )]
 pub async fn sign_url(call: Call<Read>, id: web::Path<String>) -> Reply {
@@ -90,25 +90,28 @@ pub async fn sign_url(call: Call<Read>, id: web::Path<String>) -> Reply {
 query! {
     /// The query of a signed URL.
     pub struct LiveQuery {
-        /// The signature, from GET /v1/submissions/{id}/live-url
+        /// The signature from `GET /v1/submissions/{id}/live-url`
         #[param(value_type = String)]
         ticket: Option<String> = verbatim(),
     }
 }
 
-/// Streams the submission's status as server-sent events, until it is judged or cancelled or the URL expires. Any origin may call it.
+/// Streams the submission's status as server-sent events until the submission is judged or canceled, or the URL
+/// expires. You can call this route from any origin.
 #[utoipa::path(
     get, path = "/v1/submissions/{id}/live", tag = "submissions",
-    params(("id" = Uuid, Path, description = "The submission's id")),
+    params(("id" = Uuid, Path, description = "The submission's ID")),
     responses(
         (status = 200,
-            description = "Messages whose data is JSON with id, state, generation, verdict, excluded, any score and \
-                max_score and, while a long job runs, progress",
+            description = "A stream of messages whose data is JSON with `id`, `state`, `generation`, `verdict` and \
+                `excluded`. It also includes `score` and `max_score` if there's a score, and `progress` while a long \
+                job is running",
             body = String, content_type = "text/event-stream"),
-        (status = 204, description = "Last-Event-ID names the final status; the browser stops reconnecting"),
-        (status = 404, description = "The ticket is missing or wrong, or the submission was deleted"),
+        (status = 204,
+         description = "`Last-Event-ID` already refers to the final status, so the browser stops reconnecting"),
+        (status = 404, description = "The ticket is missing or invalid, or the submission was deleted"),
         (status = 410, description = "The URL has expired"),
-        (status = 503, description = "PostgreSQL can't be used, or too many waits are open"),
+        (status = 503, description = "PostgreSQL is unavailable, or too many requests are already waiting"),
     ),
 )]
 pub async fn follow(call: Public, id: web::Path<String>, query: QueryString<LiveQuery>) -> HttpResponse {
@@ -119,11 +122,11 @@ pub async fn follow(call: Public, id: web::Path<String>, query: QueryString<Live
     response
 }
 
-/// Answers a browser's CORS preflight.
+/// Responds to a browser's CORS preflight request.
 #[utoipa::path(
     options, path = "/v1/submissions/{id}/live", tag = "submissions",
-    params(("id" = Uuid, Path, description = "The submission's id")),
-    responses((status = 204, description = "Any origin may send GET")),
+    params(("id" = Uuid, Path, description = "The submission's ID")),
+    responses((status = 204, description = "GET requests are allowed from any origin")),
 )]
 pub async fn preflight(_: Public) -> HttpResponse {
     HttpResponse::NoContent()

@@ -30,14 +30,15 @@ pub struct Health {
     pub status: &'static str,
 }
 
-/// Whether the process should be given work.
+/// Whether the process is ready to be given work.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Readiness {
-    /// True if it is ready.
+    /// True if the process is ready.
     pub ready: bool,
-    /// The reasons why it is not ready. Once it has been ready, outages of the stores or the judge do not count.
+    /// The reasons why the process isn't ready. Once it has been ready, outages of the stores or the judge don't affect
+    /// its readiness.
     pub reasons: Vec<String>,
-    /// The actors, without error texts.
+    /// The actors, without their error messages.
     pub actors: Vec<ActorStatus>,
 }
 
@@ -48,13 +49,13 @@ pub struct LaneStatus {
     pub name: String,
     /// The lane's share of the dispatches while several lanes have a backlog.
     pub weight: i32,
-    /// Maximum number of its jobs at the judge; null: only the global cap applies.
+    /// The maximum number of this lane's jobs that can be at the judge. If it's null, only the global cap applies.
     pub in_flight_cap: Option<i32>,
-    /// The part of the global cap that is reserved for this lane.
+    /// The part of the global cap that's reserved for this lane.
     pub reserve: i32,
-    /// Nothing is claimed or dispatched.
+    /// Whether the lane is paused. Nothing is claimed or dispatched from a paused lane.
     pub paused: bool,
-    /// Live attempts whose deadline has not passed.
+    /// The number of live attempts whose deadline hasn't passed.
     pub in_flight: i64,
 }
 
@@ -63,42 +64,44 @@ pub struct LaneStatus {
 pub struct Status {
     /// The version of the software.
     pub version: &'static str,
-    /// Should this process be given work?
+    /// Whether this process is ready to be given work.
     pub ready: bool,
-    /// The reasons why it is not ready.
+    /// The reasons why the process isn't ready.
     pub reasons: Vec<String>,
-    /// Whether it is shutting down.
+    /// Whether the process is shutting down.
     pub draining: bool,
-    /// Did PostgreSQL answer just now?
+    /// Whether PostgreSQL responded just now.
     pub store_answers: bool,
-    /// Problems of the whole service, worst first; during an outage of PostgreSQL its cause. Null when PostgreSQL
-    /// works, but the figures take too long to read.
+    /// Notices about the whole service, most serious first. During a PostgreSQL outage, this reports the cause of the
+    /// outage. Null if PostgreSQL is working but the figures take too long to read.
     pub problems: Option<Vec<Notice>>,
-    /// The lanes in reading order; null when PostgreSQL can't be used.
+    /// The lanes, in the order that they're read. Null if PostgreSQL is unavailable.
     pub lanes: Option<Vec<LaneStatus>>,
-    /// The judge's state as recorded in PostgreSQL; null when PostgreSQL can't be used.
+    /// The judge's state as recorded in PostgreSQL. Null if PostgreSQL is unavailable.
     pub controller: Option<ControllerStatus>,
-    /// Would the judge's callbacks arrive?
+    /// Whether the judge's callbacks would reach the service.
     pub callbacks: Arrival,
     /// The actors of this process.
     pub actors: Vec<ActorStatus>,
 }
 
-/// Liveness: always 200 while the process runs, whatever the state of its dependencies.
+/// Checks liveness. This route always returns 200 while the process is running, regardless of the state of its
+/// dependencies.
 #[utoipa::path(
     get, path = "/healthz", tag = "operation",
-    responses((status = 200, description = "Alive", body = Health)),
+    responses((status = 200, description = "The process is alive", body = Health)),
 )]
 pub async fn healthz(_: Public) -> HttpResponse {
     HttpResponse::Ok().json(Health { status: "alive" })
 }
 
-/// Should this process be given work? Not before it has reached a writable, migrated database; later outages of stores do not count.
+/// Checks whether this process is ready to be given work. It isn't ready until it has reached a writable, migrated
+/// database. After that, outages of the stores don't affect its readiness.
 #[utoipa::path(
     get, path = "/readyz", tag = "operation",
     responses(
-        (status = 200, description = "Ready", body = Readiness),
-        (status = 503, description = "Not ready, and why", body = Readiness),
+        (status = 200, description = "The process is ready", body = Readiness),
+        (status = 503, description = "The process isn't ready. The response says why", body = Readiness),
     ),
 )]
 pub async fn readyz(call: Public) -> HttpResponse {
@@ -109,21 +112,21 @@ pub async fn readyz(call: Public) -> HttpResponse {
     response.json(readiness)
 }
 
-/// The metrics in Prometheus's text format.
+/// Returns the metrics in the Prometheus text format.
 #[utoipa::path(
     get, path = "/metrics", tag = "operation",
-    responses((status = 200, description = "Metrics", body = String, content_type = "text/plain")),
+    responses((status = 200, description = "The metrics", body = String, content_type = "text/plain")),
 )]
 pub async fn metrics(call: Public) -> HttpResponse {
     HttpResponse::Ok().content_type(METRICS_TYPE).body((call.api.metrics)())
 }
 
-/// Actors and lanes.
+/// Returns the status of the service, including its actors and lanes.
 #[utoipa::path(
     get, path = "/v1/status", tag = "operation",
     responses(
-        (status = 200, description = "The status, also while PostgreSQL is down", body = Status),
-        (status = 503, description = "The token cannot be checked because PostgreSQL can't be used"),
+        (status = 200, description = "The status, which is available even while PostgreSQL is down", body = Status),
+        (status = 503, description = "The token can't be checked because PostgreSQL is unavailable"),
     ),
 )]
 pub async fn status(call: Call<ReadStatus>) -> Reply {

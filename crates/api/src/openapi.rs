@@ -28,22 +28,23 @@ pub fn document() -> serde_json::Value {
 #[openapi(
     info(
         title = "judge-relay",
-        description = "Delivers the submissions of an online judge to heng-controller and applies each verdict exactly once. \
-                       Errors are application/problem+json (RFC 9457)."
+        description = "judge-relay delivers an online judge's submissions to whatever runs them, either its own judger \
+            or heng-controller, and applies each verdict exactly once. Errors are returned as \
+            `application/problem+json` (RFC 9457)."
     ),
     paths(heng_update, heng_finish, heng_proof),
     components(schemas(ProblemDetails, GradingEvent)),
     modifiers(&Bearer),
     tags(
         (name = "submissions", description = "Creating and reading submissions"),
-        (name = "cutover", description = "Moving a site from another pipeline"),
-        (name = "events", description = "Events for the site's back end"),
-        (name = "operators", description = "Operator actions; each is recorded in the audit log"),
+        (name = "cutover", description = "Migrating a site from another pipeline"),
+        (name = "events", description = "Events for your backend"),
+        (name = "operators", description = "Operator actions, which are recorded in the audit log"),
         (name = "tokens", description = "Bearer tokens and their roles"),
-        (name = "webhooks", description = "Endpoints that receive events, and their deliveries"),
-        (name = "receiver", description = "The requests that your webhook endpoint gets"),
-        (name = "operation", description = "For probes, metrics and people on call"),
-        (name = "callbacks", description = "Called by the judge only; authenticated by the signature in the URL"),
+        (name = "webhooks", description = "Webhook endpoints and their deliveries"),
+        (name = "receiver", description = "Requests that your webhook endpoint receives"),
+        (name = "operation", description = "Health checks, metrics and status"),
+        (name = "callbacks", description = "Routes that only the judge calls, authenticated by a signature in the URL"),
     )
 )]
 struct Document;
@@ -54,63 +55,64 @@ impl Modify for Bearer {
     fn modify(&self, document: &mut utoipa::openapi::OpenApi) {
         let scheme = HttpBuilder::new()
             .scheme(HttpAuthScheme::Bearer)
-            .description(Some("A token made at /v1/admin/tokens, or the administrator's token of the environment"))
+            .description(Some("A token created at `/v1/admin/tokens`, or the token of the environment's administrator"))
             .build();
         let components = document.components.get_or_insert_with(Default::default);
         components.add_security_scheme("bearer", SecurityScheme::Http(scheme));
     }
 }
 
-/// Progress of an attempt; a hint.
+/// Reports the progress of an attempt. The service treats this only as a hint.
 #[utoipa::path(
     post, path = "/heng/update/{submission_id}/{judge_id}", tag = "callbacks",
     params(
         ("submission_id" = uuid::Uuid, Path, description = "The submission"),
-        ("judge_id" = String, Path, description = "The attempt, 32 lower-case hex digits"),
+        ("judge_id" = String, Path, description = "The attempt's ID, as 32 lowercase hex digits"),
         ("g" = i32, Query, description = "The generation"),
-        ("k" = String, Query, description = "The id of the key that signed the URL"),
-        ("t" = String, Query, description = "The signature of the URL"),
+        ("k" = String, Query, description = "The ID of the key that signed the URL"),
+        ("t" = String, Query, description = "The URL's signature"),
     ),
     request_body(content = Object, description = "{\"state\": …}"),
     responses(
-        (status = 200, description = "Taken"),
-        (status = 404, description = "The signature does not match the URL"),
-        (status = 503, description = "Not stored; the judge retries"),
+        (status = 200, description = "The update was accepted"),
+        (status = 404, description = "The signature doesn't match the URL"),
+        (status = 503, description = "The callback wasn't stored, so the judge will retry it"),
     )
 )]
 #[expect(dead_code, reason = "describes a route that is handled elsewhere")]
 fn heng_update() {}
 
-/// The result of an attempt. 2xx means that it was applied, or buffered to be applied later.
+/// Delivers the result of an attempt. A 2xx response means that the result was either applied or buffered to be applied
+/// later.
 #[utoipa::path(
     post, path = "/heng/finish/{submission_id}/{judge_id}", tag = "callbacks",
     params(
         ("submission_id" = uuid::Uuid, Path, description = "The submission"),
-        ("judge_id" = String, Path, description = "The attempt, 32 lower-case hex digits"),
+        ("judge_id" = String, Path, description = "The attempt's ID, as 32 lowercase hex digits"),
         ("g" = i32, Query, description = "The generation"),
-        ("k" = String, Query, description = "The id of the key that signed the URL"),
-        ("t" = String, Query, description = "The signature of the URL"),
+        ("k" = String, Query, description = "The ID of the key that signed the URL"),
+        ("t" = String, Query, description = "The URL's signature"),
     ),
     request_body(content = Object, description = "{\"result\": …}"),
     responses(
-        (status = 200, description = "Applied, or buffered in Redis until PostgreSQL is available"),
-        (status = 404, description = "The signature does not match the URL"),
-        (status = 503, description = "Not stored; the judge retries"),
+        (status = 200, description = "The result was applied, or it's buffered in Redis until PostgreSQL is available"),
+        (status = 404, description = "The signature doesn't match the URL"),
+        (status = 503, description = "The callback wasn't stored, so the judge will retry it"),
     )
 )]
 #[expect(dead_code, reason = "describes a route that is handled elsewhere")]
 fn heng_finish() {}
 
-/// Lets the service find out whether `BASE_URL` leads to itself.
+/// Lets the service check whether `BASE_URL` points back to it.
 #[utoipa::path(
     post, path = "/heng/proof/{key_id}/{question}", tag = "callbacks",
     params(
-        ("key_id" = String, Path, description = "The id of a callback key"),
-        ("question" = uuid::Uuid, Path, description = "Anything new"),
+        ("key_id" = String, Path, description = "The ID of a callback key"),
+        ("question" = uuid::Uuid, Path, description = "Any value that hasn't been used before"),
     ),
     responses(
         (status = 200, description = "Proof that the server has the key", body = String, content_type = "text/plain"),
-        (status = 404, description = "No such key"),
+        (status = 404, description = "The key doesn't exist"),
     )
 )]
 #[expect(dead_code, reason = "describes a route that is handled elsewhere")]

@@ -71,12 +71,12 @@ fn complete_short_form(schemas: &mut Value) {
 /// No field refers to these lists, because a generated client would then refuse a name that a later version adds.
 fn list_names(schemas: &mut Value) {
     schemas["Verdict"] = json!({
-        "description": "The verdicts of a submission. Later versions may add more.",
+        "description": "The verdicts that a submission can get. Later versions may add more.",
         "type": "string",
         "enum": Verdict::ALL,
     });
     schemas["SubmissionState"] = json!({
-        "description": "The states of a submission. Later versions may add more.",
+        "description": "The states that a submission can be in. Later versions may add more.",
         "type": "string",
         "enum": State::ALL,
     });

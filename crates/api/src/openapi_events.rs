@@ -10,66 +10,66 @@ use serde_json::{Value, json};
 use utoipa::{PartialSchema, ToSchema};
 use uuid::Uuid;
 
-/// The submission is being sent to the judge. Each attempt has one such event.
+/// The submission is being sent to the judge. There's one of these events for each attempt.
 #[derive(ToSchema)]
 struct SubmissionData {
     /// The submission's tenant.
     tenant: String,
-    /// Its id.
+    /// Its ID.
     submission_id: Uuid,
-    /// Its id in your system.
+    /// Your own ID for the submission.
     external_id: Option<String>,
-    /// 1 at first; each rejudge has a higher one.
+    /// The submission's generation, which starts at 1 and goes up with each rejudge.
     generation: i32,
-    /// The event's place among those of the submission.
+    /// The event's position among the submission's events.
     sequence: i64,
 }
 
-/// The service has given up on the submission, until an operator redrives it.
+/// The service has stopped trying to judge the submission until an operator redrives it.
 #[derive(ToSchema)]
 struct ParkedData {
-    /// The class of the cause.
+    /// The category of the cause.
     cause: String,
-    /// The cause, for people.
+    /// A human-readable description of the cause.
     message: String,
-    /// The verdict of an earlier generation that remains valid.
+    /// The verdict from an earlier generation that still stands.
     standing_verdict: Option<String>,
-    /// That generation.
+    /// The generation of `standing_verdict`.
     standing_verdict_generation: Option<i32>,
-    /// The points of that verdict, if it has any.
+    /// The score that goes with `standing_verdict`, if there is one.
     standing_score: Option<f64>,
-    /// The points that the problem had for that verdict.
+    /// The problem's maximum score for that verdict.
     standing_max_score: Option<f64>,
 }
 
-/// The submission or its rejudge was cancelled. With `change`, the submission was excluded or included instead.
+/// The submission or its rejudge was canceled. If `change` is present, the submission was excluded or included instead.
 #[derive(ToSchema)]
 struct CancelledData {
-    /// `cancelled`, or `judged` if a verdict remains.
+    /// `cancelled`, or `judged` if the submission still has a verdict.
     state: String,
-    /// The verdict of an earlier generation that remains valid.
+    /// The verdict from an earlier generation that still stands.
     standing_verdict: Option<String>,
-    /// That generation.
+    /// The generation of `standing_verdict`.
     standing_verdict_generation: Option<i32>,
-    /// The points of that verdict, if it has any.
+    /// The score that goes with `standing_verdict`, if there is one.
     standing_score: Option<f64>,
-    /// The points that the problem had for that verdict.
+    /// The problem's maximum score for that verdict.
     standing_max_score: Option<f64>,
-    /// `excluded` or `included`. The event's `generation` is then a number that is never judged.
+    /// `excluded` or `included`. When this field is present, the event's `generation` is a number that's never judged.
     change: Option<String>,
-    /// Only with `change`: the verdict does not count from now on.
+    /// Whether the verdict is excluded from now on, which means that it doesn't count. Only present with `change`.
     excluded: Option<bool>,
-    /// Only with `change`.
+    /// Only present with `change`.
     user_id: Option<String>,
-    /// Only with `change`.
+    /// Only present with `change`.
     problem_id: Option<String>,
-    /// Only with `change`.
+    /// Only present with `change`.
     contest_id: Option<String>,
-    /// Only with `change`.
+    /// Only present with `change`.
     course_id: Option<String>,
 }
 
-/// An administrator tests the endpoint. This event is not retried, and is not in the feed.
+/// An administrator is testing the endpoint. This event isn't retried, and it doesn't appear in the feed.
 #[derive(ToSchema)]
 struct TestData {
     /// The endpoint's name.
@@ -92,7 +92,7 @@ pub(super) fn add_to(document: &mut Value) {
         document["webhooks"][name] = webhook(name, &payload["description"], json!({"allOf": [event, typed]}));
         document["components"]["schemas"][format!("{name}Data")] = payload;
     }
-    let own = json!("An event that your back end has published, with its type and payload.");
+    let own = json!("An event that your backend published, with the type and payload that it chose.");
     document["webhooks"]["OwnEvent"] = webhook("OwnEvent", &own, event);
 }
 
@@ -114,18 +114,25 @@ fn webhook(name: &str, summary: &Value, body: Value) -> Value {
         // With a tag of any route, openapi-generator would overwrite the class of those routes.
         "tags": ["receiver"],
         "summary": summary,
-        "description": "The service sends this request to your endpoint, signed as Standard Webhooks specifies.",
+        "description": "The service sends this request to your endpoint and signs it according to the \
+            Standard Webhooks specification.",
         "parameters": [
-            header("webhook-id", "The event's id, the same in every request"),
+            header("webhook-id", "The event's ID, which is the same in every request for this event"),
             header("webhook-timestamp", "The time of this request, in Unix seconds"),
-            header("webhook-signature", "`v1,` and a signature in base64 for each valid secret, separated by spaces"),
+            header(
+                "webhook-signature",
+                "One signature for each valid secret, separated by spaces. Each is in Base64, prefixed with `v1,`",
+            ),
         ],
         "requestBody": {"required": true, "content": {"application/json": {"schema": body}}},
         "responses": {
-            "2XX": {"description": "The event is stored, known already or of no interest"},
-            "410": {"description": "The endpoint is disabled"},
-            "429": {"description": "The event is retried, and the endpoint gets fewer requests at once"},
-            "default": {"description": "The event is retried. With `Retry-After`, the whole endpoint waits that long"},
+            "2XX": {"description": "You've stored the event, you've already seen it, or you don't need it"},
+            "410": {"description": "The service disables the endpoint"},
+            "429": {"description": "The service retries the event and sends the endpoint fewer concurrent requests"},
+            "default": {
+                "description": "The service retries the event. If you send `Retry-After`, it pauses the whole endpoint \
+                    for that long",
+            },
         },
     }})
 }

@@ -7,24 +7,26 @@ use crate::signature::Signature;
 use crate::{PROBLEM_JSON, Permission, endpoints};
 
 /// The 503 of a route with the parameter `wait`.
-pub(crate) const WAIT_REFUSED: &str = "PostgreSQL can't be used, too many waits are open, or the replica is overloaded or \
-    shuts down; repeat after Retry-After";
+pub(crate) const WAIT_REFUSED: &str = "PostgreSQL is unavailable, too many requests are already waiting, or the \
+    replica is overloaded or shutting down. Retry after the `Retry-After` delay";
 
 /// The 503 of a route whose reads wait in a queue for reports.
-pub(crate) const REPORT_REFUSED: &str = "PostgreSQL can't be used, the request has waited too long behind other \
-    expensive reads, or the replica shuts down; repeat after Retry-After";
+pub(crate) const REPORT_REFUSED: &str = "PostgreSQL is unavailable, the request waited too long behind other expensive \
+    reads, or the replica is shutting down. Retry after the `Retry-After` delay";
 
 const ERRORS_WITH_BODY: &[(&str, &str)] = &[
-    ("400", "The body is not JSON"),
-    ("408", "The body came too slowly"),
-    ("413", "Too large"),
-    ("415", "Not declared as JSON, or compressed"),
-    ("422", "The body is invalid; all problems are listed"),
-    ("503", "PostgreSQL can't be used, or the replica is overloaded; send it again after Retry-After"),
+    ("400", "The body isn't valid JSON"),
+    ("408", "The body arrived too slowly"),
+    ("413", "The body is too large"),
+    ("415", "The body isn't declared as JSON, or it's compressed"),
+    ("422", "The body is invalid. The response lists every error"),
+    ("503", "PostgreSQL is unavailable, or the replica is overloaded. Retry after the `Retry-After` delay"),
 ];
 
-const ERRORS_WITHOUT_BODY: &[(&str, &str)] =
-    &[("422", "Invalid parameters; all are listed"), ("503", "PostgreSQL can't be used, or the replica is overloaded")];
+const ERRORS_WITHOUT_BODY: &[(&str, &str)] = &[
+    ("422", "Some parameters are invalid. The response lists all of them"),
+    ("503", "PostgreSQL is unavailable, or the replica is overloaded"),
+];
 
 pub(super) fn add_to(document: &mut Value) {
     for endpoint in endpoints() {
@@ -47,7 +49,7 @@ fn add_parameters(operation: &mut Value, signature: &Signature) {
             "name": "tenant",
             "in": "query",
             "required": false,
-            "description": "Another tenant; only for the environment's administrator token",
+            "description": "Selects a different tenant. Only the environment's administrator can do this",
             "schema": {"type": "string"},
         }));
     }
@@ -58,16 +60,16 @@ fn add_parameters(operation: &mut Value, signature: &Signature) {
 
 fn add_usual_errors(operation: &mut Value, permission: Permission) {
     let forbidden = match permission {
-        Permission::Submit => "The role may not submit",
-        Permission::Read => "Another tenant was named",
-        Permission::ReadStatus => "The role may not see it",
-        Permission::Operate => "Not an operator",
-        Permission::ManageTokens => "Not an administrator",
-        Permission::SharedControls => "The token lacks the right shared_controls",
+        Permission::Submit => "The token's role isn't allowed to submit",
+        Permission::Read => "The request specifies a different tenant",
+        Permission::ReadStatus => "The token's role isn't allowed to see this",
+        Permission::Operate => "The token doesn't have operator permissions",
+        Permission::ManageTokens => "The token doesn't have administrator permissions",
+        Permission::SharedControls => "The token doesn't have the `shared_controls` permission",
     };
     let has_json_body = operation["requestBody"]["content"]["application/json"].is_object();
     let others = if has_json_body { ERRORS_WITH_BODY } else { ERRORS_WITHOUT_BODY };
-    for (status, description) in [("401", "No valid token"), ("403", forbidden)].iter().chain(others) {
+    for (status, description) in [("401", "The token is missing or invalid"), ("403", forbidden)].iter().chain(others) {
         let response = &mut operation["responses"][status];
         if response.is_null() {
             *response = json!({"description": description});

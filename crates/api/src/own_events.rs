@@ -9,30 +9,32 @@ use uuid::Uuid;
 use super::call::{Call, Reply, Submit};
 use super::idempotency::{REPLAYED, required_key};
 
-/// A committed own event.
+/// One of your own events, after it has been committed.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AcceptedEvent {
-    /// The id that consumers see.
+    /// The ID that consumers see.
     pub id: Uuid,
-    /// Its number within its aggregate, from 1.
+    /// The event's sequence number within its aggregate, starting at 1.
     pub sequence: i64,
 }
 
-/// Publishes an event of your own. It is committed before this answers 202.
+/// Publishes one of your own events. The event is committed before the API returns 202.
 #[utoipa::path(
     post, path = "/v1/events", tag = "events",
     params(
         ("Idempotency-Key" = String, Header,
-            description = "1 to 255 visible ASCII characters; the same key with the same content is the same event"),
+            description = "1 to 255 visible ASCII characters. If you resend the same key and content, you get the \
+                original event"),
     ),
     request_body(content = PublishEvent),
     responses(
-        (status = 202, description = "Committed, now or by an earlier request with this key", body = AcceptedEvent,
+        (status = 202,
+         description = "Committed, either by this request or by an earlier one with the same key", body = AcceptedEvent,
             headers(
-            ("Idempotency-Replayed" = bool, description = "Present when an earlier request created it"),
+            ("Idempotency-Replayed" = bool, description = "Present if an earlier request created the resource"),
         )),
-        (status = 403, description = "The role may not publish"),
-        (status = 409, description = "The key belongs to another event"),
+        (status = 403, description = "The token's role isn't allowed to publish events"),
+        (status = 409, description = "The key was already used for a different event"),
     ),
 )]
 pub async fn publish_event(call: Call<Submit>, body: web::Payload) -> Reply {

@@ -18,10 +18,10 @@ pub(super) const LIMIT_MAX: u16 = 200;
 #[derive(IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Paging {
-    /// Page size, 1 to 200; default 50
+    /// The page size, from 1 to 200. The default is 50
     #[param(value_type = Option<i64>)]
     pub limit: i64,
-    /// `next` of the previous page
+    /// The `next` value from the previous page
     #[param(value_type = Option<String>)]
     pub after: Option<Uuid>,
 }
@@ -42,9 +42,9 @@ macro_rules! page {
         pub struct $name {
             $(#[$items_meta])*
             items: Vec<$item>,
-            /// The value of `after` for the next page; null on the last one.
+            /// Pass this as `after` to get the next page. Null on the last page.
             next: Option<String>,
-            /// The URL of the next page; null on the last one.
+            /// The URL of the next page. Null on the last page.
             next_url: Option<String>,
         }
 

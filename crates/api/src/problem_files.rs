@@ -28,27 +28,28 @@ const READ_PAUSE: Duration = Duration::from_millis(500);
 query! {
     /// The query of a signed URL.
     pub struct FileQuery {
-        /// The expiry and the signature of the URL
+        /// The URL's expiration time and signature
         #[param(value_type = String)]
         ticket: Option<String> = verbatim(),
-        /// Compare the stored file with its hash first
+        /// Check the stored file against its hash before sending it
         #[param(value_type = Option<bool>)]
         verify: bool = flag(),
     }
 }
 
-/// The test data of a problem's version, or the source of its checker or interactor. The URL is in the request that the judge gets.
+/// Downloads the test data for a version of a problem, or the source code of its checker or interactor. The judge finds
+/// this URL in the request that it receives.
 #[utoipa::path(
     get, path = "/heng/file/{version}/{sha256}", tag = "callbacks",
     params(
-        ("version" = Uuid, Path, description = "The id of the problem's version"),
+        ("version" = Uuid, Path, description = "The ID of the problem's version"),
         ("sha256" = String, Path, description = "The file's hash, in hex"),
     ),
     responses(
         (status = 200, description = "The file", content_type = "application/octet-stream"),
-        (status = 404, description = "The ticket is wrong, or the version was deleted"),
+        (status = 404, description = "The ticket is invalid, or the version was deleted"),
         (status = 410, description = "The URL has expired"),
-        (status = 503, description = "PostgreSQL can't be used, or the stored file is damaged"),
+        (status = 503, description = "PostgreSQL is unavailable, or the stored file is damaged"),
     ),
 )]
 pub async fn download_problem_file(

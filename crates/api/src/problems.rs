@@ -9,18 +9,18 @@ use crate::query::{QueryString, query};
 query! {
     /// Which public cases.
     pub struct CasesQuery {
-        /// Only cases with a higher number: `next` of the previous answer
+        /// Return only cases with a higher number than this. Use the `next` value from the previous response
         after: Option<u16> = number(0, u16::MAX),
     }
 }
 
-/// Reads a problem's limits, languages and public cases.
+/// Returns a problem's limits, languages and public cases.
 #[utoipa::path(
     get, path = "/v1/problems/{problem_id}", tag = "submissions",
-    params(("problem_id" = String, Path, description = "The id that submissions name")),
+    params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
     responses(
-        (status = 200, description = "Its current version", body = PublicProblem),
-        (status = 404, description = "There is no such problem"),
+        (status = 200, description = "The problem's current version", body = PublicProblem),
+        (status = 404, description = "The problem doesn't exist"),
     ),
 )]
 pub async fn read_problem(call: Call<Submit>, id: web::Path<String>, query: QueryString<CasesQuery>) -> Reply {

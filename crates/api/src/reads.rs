@@ -40,52 +40,58 @@ pub struct SubmissionAnswer {
     /// The submission.
     #[serde(flatten)]
     pub summary: SubmissionSummary,
-    /// Opaque. Pass it as `version` together with `wait`, so that a change between two requests is not missed.
+    /// An opaque value. Pass it as the `version` parameter along with `wait` so that you don't miss a change between
+    /// two requests.
     pub version: String,
-    /// How far the running job has come. Left out in its first second, and with heng-controller.
+    /// The progress of the running job. It's left out during the job's first second, and when the judge is
+    /// heng-controller.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub progress: Option<CaseProgress>,
-    /// Whether its verdict counts.
+    /// Whether the submission's verdict counts.
     pub mode: Mode,
-    /// The order, highest first, by which a failing case was chosen for the verdict. Null: the first one decided.
+    /// The order of verdicts, highest first, that determined which failing case decided the verdict. Null if the first
+    /// failing case decided it.
     pub verdict_order: Option<Vec<String>>,
-    /// Attempts of the current generation that count against its budget.
+    /// The number of attempts in the current generation that count against its retry budget.
     pub attempts_used: i32,
-    /// When it was imported; null if it was submitted here. An imported verdict has no cases.
+    /// When the submission was imported, or null if it was submitted to this service. An imported verdict doesn't
+    /// include any cases.
     pub imported_at: Option<DateTime<Utc>>,
-    /// False if it was imported without a source.
+    /// False if the submission was imported without source code.
     pub can_be_rejudged: bool,
-    /// For an uploaded problem: the number of the version behind its verdict, or without a verdict the one that will judge it.
+    /// For an uploaded problem, the number of the version that produced the verdict. If there isn't a verdict yet, it's
+    /// the version that will be used.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub problem_version: Option<i32>,
-    /// Why its current request cannot work as it is meant. Left out if there is no such reason.
+    /// The reasons why the submission's current request can't work as intended. Left out if there aren't any.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
-    /// The cases of the current verdict; without the judge's messages for viewers.
+    /// The test cases of the current verdict. Viewers don't see the judge's messages.
     pub cases: Vec<ReportedCase>,
-    /// What the program did in up to ten failing cases. Operators get all, clients those that
-    /// are `public`, and viewers none.
+    /// What the program did in up to ten failing cases. Operators see all of them, clients see only the `public` ones,
+    /// and viewers don't see any.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub explanations: Vec<Explanation>,
-    /// Why the problem's checker, interactor or driver failed: in the last attempt, or else in a case of the current
-    /// verdict. For operators only.
+    /// Why the problem's checker, interactor or driver failed in the last attempt or, otherwise, in one of the current
+    /// verdict's cases. Only operators can see this.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub checker_failure: Option<CheckerFailure>,
-    /// The sandbox that gave the current verdict; for operators only.
+    /// The sandbox that produced the current verdict. Only operators can see this.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub sandbox: Option<String>,
-    /// The compiler's output for the current verdict. It quotes the program, so it is null for viewers.
+    /// The compiler's output for the current verdict. It's null for viewers because it quotes the program.
     pub compile_message: Option<String>,
-    /// Were `cases` or messages cut, because the report exceeds 256 KiB? Read with `report=full` to get everything.
+    /// Whether `cases` or any messages were truncated because the report is larger than 256 KiB. To get everything, use
+    /// `report=full`.
     pub report_truncated: bool,
-    /// Its current status and next step.
+    /// The submission's current status and what happens next.
     #[serde(rename = "where")]
     pub place: CurrentStatus,
-    /// Its history, oldest first.
+    /// The submission's history, oldest first.
     pub timeline: Vec<TimelineEvent>,
 }
 
@@ -132,24 +138,26 @@ impl SubmissionAnswer {
 query! {
     /// How much to read, and when.
     pub struct ReadQuery {
-        /// `full`: do not truncate the cases and messages of a large report
+        /// Set this to `full` to get the cases and messages of a large report without truncation
         #[param(value_type = Option<String>)]
         report: Option<()> = parsed("must be full, or be left out", |text| (text == "full").then_some(())),
-        /// Seconds to wait for the next change. Without `version`, a judged or cancelled submission is returned at once
+        /// How many seconds to wait for the next change. Unless you also pass `version`, a judged or canceled
+        /// submission is returned immediately
         #[param(maximum = 60)]
         wait: Option<u16> = number(0, SECONDS_MAX),
-        /// `version` of the previous answer: wait only while the submission still has it
+        /// The `version` from the previous response. The request waits only while the submission is still at that
+        /// version
         version: Option<String> = text(),
     }
 }
 
-/// Reads a submission with its verdict, current status, next step and history.
+/// Returns a submission with its verdict, current status, next step and history.
 #[utoipa::path(
     get, path = "/v1/submissions/{id}", tag = "submissions",
-    params(("id" = Uuid, Path, description = "The submission's id")),
+    params(("id" = Uuid, Path, description = "The submission's ID")),
     responses(
         (status = 200, description = "The submission", body = SubmissionAnswer),
-        (status = 404, description = "The tenant has no such submission"),
+        (status = 404, description = "The submission doesn't exist in this tenant"),
         (status = 503, description = WAIT_REFUSED),
     ),
 )]

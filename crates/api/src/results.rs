@@ -21,16 +21,16 @@ query! {
     pub struct ResultsQuery {
         /// Count only submissions in this contest.
         contest_id: Option<String> = id(),
-        /// Count only submissions in this course. Not together with `contest_id`.
+        /// Count only submissions in this course. You can't combine this with `contest_id`.
         course_id: Option<String> = id(),
-        /// Only this problem.
+        /// Include only this problem.
         problem_id: Option<String> = id(),
-        /// Only this user.
+        /// Include only this user.
         user_id: Option<String> = id(),
-        /// The deadline: count only what arrived before this time, such as 2030-01-31T12:00:00Z.
+        /// The deadline, such as `2030-01-31T12:00:00Z`. Only submissions that arrived before this time are counted.
         #[param(value_type = Option<String>)]
         to: Option<DateTime<Utc>> = time(),
-        /// Also count what arrived after `to`, if its request had a `submitted_at` before it.
+        /// Also count submissions that arrived after `to` if their `submitted_at` is before it.
         #[param(value_type = Option<bool>)]
         trust_submitted_at: bool = flag(),
     }
@@ -46,19 +46,19 @@ impl ResultsQuery {
 query! {
     /// Which page of the users.
     pub struct UserPaging {
-        /// `next` of the previous page
+        /// The `next` value from the previous page
         after: Option<String> = id(),
-        /// Users per page; default 100
+        /// The number of users per page. The default is 100
         #[param(minimum = 1, maximum = 1000)]
         limit: Option<u16> = number(1, PAGE_MAX),
     }
 }
 
-/// Reads each user's best result in each problem, with totals.
+/// Returns each user's best result for each problem, along with totals.
 #[utoipa::path(
     get, path = "/v1/results", tag = "submissions",
     responses(
-        (status = 200, description = "A page", body = ResultTable),
+        (status = 200, description = "One page of the list", body = ResultTable),
         (status = 503, description = REPORT_REFUSED),
     ),
 )]
@@ -69,13 +69,13 @@ pub async fn list_results(call: Call<Read>, query: QueryString<(ResultsQuery, Us
 query! {
     /// How the file is written.
     pub struct CsvQuery {
-        /// Write semicolons between cells, and 3,5 for 3.5
+        /// Separate the cells with semicolons and write 3.5 as 3,5
         #[param(value_type = Option<bool>)]
         decimal_comma: bool = flag(),
     }
 }
 
-/// Downloads all pages of the results as a file for spreadsheets.
+/// Downloads all pages of the results as a CSV file for spreadsheets.
 #[utoipa::path(
     get, path = "/v1/results.csv", tag = "submissions",
     responses(

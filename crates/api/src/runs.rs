@@ -18,24 +18,26 @@ use super::waits::{Outcome, SECONDS_MAX, Seen, WaitPermit};
 query! {
     /// How long to wait for a run.
     pub struct WaitQuery {
-        /// Seconds to wait for its end
+        /// How many seconds to wait for the run to end
         #[param(maximum = 60)]
         wait: Option<u16> = number(0, SECONDS_MAX),
     }
 }
 
-/// Runs a program on your own inputs or on a problem's samples. A run counts nowhere and has no events.
+/// Runs a program on your own inputs or on a problem's samples. A run doesn't count toward any results or produce any
+/// events.
 #[utoipa::path(
     post, path = "/v1/runs", tag = "submissions",
     request_body(content = StartRun),
     responses(
-        (status = 200, description = "It has finished or failed", body = Run),
-        (status = 202, description = "It has not ended yet", body = Run, headers(
+        (status = 200, description = "The run has finished or failed", body = Run),
+        (status = 202, description = "The run hasn't ended yet", body = Run, headers(
             ("Location" = String, description = "The URL of the run"),
         )),
-        (status = 409, description = "The judge or a replica does not support runs"),
-        (status = 422, description = "The request is invalid; all problems are listed"),
-        (status = 429, description = "The tenant or the user has too many unfinished runs; repeat after Retry-After"),
+        (status = 409, description = "The judge or one of the replicas doesn't support runs"),
+        (status = 422, description = "The request is invalid. The response lists every error"),
+        (status = 429,
+         description = "The tenant or the user has too many unfinished runs. Retry after the `Retry-After` delay"),
         (status = 503, description = WAIT_REFUSED),
     ),
 )]
@@ -53,13 +55,13 @@ pub async fn start_run(call: Call<Submit>, query: QueryString<WaitQuery>, body: 
     Ok(response.insert_header((LOCATION, format!("/v1/runs/{id}"))).json(run))
 }
 
-/// Reads a run, until ten minutes after its end.
+/// Returns a run. You can read a run for up to ten minutes after it ends.
 #[utoipa::path(
     get, path = "/v1/runs/{id}", tag = "submissions",
-    params(("id" = Uuid, Path, description = "The run's id")),
+    params(("id" = Uuid, Path, description = "The run's ID")),
     responses(
         (status = 200, description = "The run", body = Run),
-        (status = 404, description = "The tenant has no such run, or it has expired"),
+        (status = 404, description = "The run doesn't exist in this tenant, or it has expired"),
         (status = 503, description = WAIT_REFUSED),
     ),
 )]
@@ -73,13 +75,13 @@ pub async fn read_run(call: Call<Submit>, id: web::Path<String>, query: QueryStr
     }))
 }
 
-/// Stops a run, which then has failed with the cause `cancelled`. A run that has ended stays as it is.
+/// Stops a run, which then fails with the cause `cancelled`. If the run has already ended, nothing changes.
 #[utoipa::path(
     post, path = "/v1/runs/{id}:cancel", tag = "submissions",
-    params(("id" = Uuid, Path, description = "The run's id")),
+    params(("id" = Uuid, Path, description = "The run's ID")),
     responses(
         (status = 200, description = "The run, which has ended", body = Run),
-        (status = 404, description = "The tenant has no such run, or it has expired"),
+        (status = 404, description = "The run doesn't exist in this tenant, or it has expired"),
     ),
 )]
 pub async fn cancel_run(call: Call<Submit>, id: web::Path<String>) -> Reply {

@@ -29,24 +29,25 @@ use super::error::{ApiError, ProblemDetails};
 use super::idempotency::{REPLAYED, required_key};
 use super::{Api, Written, reads};
 
-/// The answer to a submission that is committed, now or by an earlier request with the same key and content.
+/// The response for a submission that was committed, either by this request or by an earlier one with the same key and
+/// content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct AcceptedSubmission {
-    /// The submission's id; ids sort by time.
+    /// The submission's ID. IDs sort by time.
     #[schema(value_type = uuid::Uuid)]
     pub id: SubmissionId,
-    /// The submission's current generation: 1 unless it was rejudged.
+    /// The submission's current generation, which is 1 unless it has been rejudged.
     #[schema(value_type = i32)]
     pub generation: Generation,
-    /// The submission's current state: `pending` if it is new.
+    /// The submission's current state, which is `pending` for a new submission.
     #[schema(value_type = String, example = "pending")]
     pub state: OrUnknown<State>,
     /// The URL of the submission.
     pub status_url: String,
-    /// The mode is decided once for each key. It is `live` unless the tenant has a cutover rule or the request asks for
-    /// a shadow.
+    /// The submission's mode, which is decided once for each key. It's `live` unless the tenant has a cutover rule or
+    /// the request asks for a shadow.
     pub mode: Mode,
-    /// Flaws that keep the request from working as intended. Left out if there are none.
+    /// Flaws that keep the request from working as intended. Left out if there aren't any.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
 }
@@ -58,26 +59,26 @@ impl AcceptedSubmission {
     }
 }
 
-/// The answer to a batch.
+/// The response to a batch.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct BatchAnswer {
-    /// One answer for each item, in the order of the items.
+    /// One response for each item, in the same order as in the request.
     pub items: Vec<BatchItemAnswer>,
 }
 
-/// The answer to one item of a batch: the status and body that a single submission would have got.
+/// The response to one item in a batch. It contains the status and body that you'd get for a single submission.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct BatchItemAnswer {
     /// 202, 409 or 422.
     #[schema(example = 202)]
     pub status: u16,
-    /// With 202: the submission.
+    /// The submission, if the status is 202.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub submission: Option<AcceptedSubmission>,
-    /// With 202: whether an earlier request created the submission.
+    /// If the status is 202, whether an earlier request created the submission.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replayed: Option<bool>,
-    /// With 409 and 422: what is wrong.
+    /// The error, if the status is 409 or 422.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problem: Option<ProblemDetails>,
 }
@@ -91,21 +92,22 @@ enum Outcome {
     Invalid(Vec<InvalidField>),
 }
 
-/// Creates a submission. It is committed and queued for judging before the 202 is sent.
+/// Creates a submission. The submission is committed and queued for judging before the API returns 202.
 #[utoipa::path(
     post, path = "/v1/submissions", tag = "submissions",
     params(
         ("Idempotency-Key" = String, Header,
-            description = "1 to 255 visible ASCII characters; the same key with the same body is the same submission"),
+            description = "1 to 255 visible ASCII characters. If you resend the same key and body, you get the \
+                original submission"),
     ),
     request_body(content = AnySubmissionBody),
     responses(
-        (status = 202, description = "Committed, now or by an earlier request with this key",
+        (status = 202, description = "Committed, either by this request or by an earlier one with the same key",
             body = AcceptedSubmission, headers(
             ("Location" = String, description = "The URL of the new resource"),
-            ("Idempotency-Replayed" = bool, description = "Present when an earlier request created it"),
+            ("Idempotency-Replayed" = bool, description = "Present if an earlier request created the resource"),
         )),
-        (status = 409, description = "The key belongs to another body, or was cancelled"),
+        (status = 409, description = "The key was already used with a different body, or it was canceled"),
     ),
 )]
 pub async fn submit(call: Call<Submit>, body: web::Payload) -> Reply {
@@ -123,12 +125,12 @@ pub async fn submit(call: Call<Submit>, body: web::Payload) -> Reply {
     }
 }
 
-/// Creates up to 500 submissions. Each item gets its own answer; an invalid one does not affect the others.
+/// Creates up to 500 submissions. Each item gets its own response, and an invalid item doesn't affect the others.
 #[utoipa::path(
     post, path = "/v1/submissions:batch", tag = "submissions",
     request_body(content = AnyBatchBody),
     responses(
-        (status = 200, description = "One answer per item, in order", body = BatchAnswer),
+        (status = 200, description = "One response for each item, in order", body = BatchAnswer),
         (status = 422, description = "The batch as a whole is invalid"),
     ),
 )]

@@ -17,7 +17,7 @@ use super::call::{Call, ManageTokens, Reply};
 use super::error::ApiError;
 use super::query::{QueryString, query};
 
-/// A created token.
+/// A newly created token.
 #[derive(Clone, Serialize, ToSchema)]
 pub struct MadeToken {
     /// Its name.
@@ -26,11 +26,11 @@ pub struct MadeToken {
     pub tenant: String,
     /// The token's role.
     pub role: Role,
-    /// May it control the lanes and actors that all tenants share?
+    /// Whether the token can control the lanes and actors, which all tenants share.
     pub shared_controls: bool,
-    /// When it expires; null: never.
+    /// When the token expires, or null if it never does.
     pub expires_at: Option<DateTime<Utc>>,
-    /// The token itself. It is shown only once and cannot be read again.
+    /// The token itself. It's shown only once, and you can't retrieve it later.
     #[schema(example = "jr_…")]
     pub token: String,
 }
@@ -41,14 +41,14 @@ impl fmt::Debug for MadeToken {
     }
 }
 
-/// Creates a token. Only this response contains it.
+/// Creates a token. This response is the only place where the token is shown.
 #[utoipa::path(
     post, path = "/v1/admin/tokens", tag = "tokens",
     request_body(content = NewToken),
     responses(
-        (status = 201, description = "The token, shown once", body = MadeToken),
-        (status = 403, description = "Not an administrator of that tenant"),
-        (status = 409, description = "A live token has this name"),
+        (status = 201, description = "The token, which is shown only once", body = MadeToken),
+        (status = 403, description = "The caller isn't an administrator of that tenant"),
+        (status = 409, description = "A live token already has this name"),
     ),
 )]
 pub async fn make(call: Call<ManageTokens>, body: web::Payload) -> Reply {
@@ -63,14 +63,14 @@ fn created((stored, token): (Token, String)) -> Reply {
     Ok(HttpResponse::Created().json(MadeToken { name, tenant, role, shared_controls, expires_at, token }))
 }
 
-/// Live tokens.
+/// A list of live tokens.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct TokenList {
-    /// By name; of two with one name the older first.
+    /// The tokens, sorted by name. If two have the same name, the older one comes first.
     pub items: Vec<TokenReport>,
 }
 
-/// Lists the live tokens of the tenant, and when each was last used. The tokens themselves are not stored.
+/// Lists the tenant's live tokens and when each was last used. The tokens themselves aren't stored.
 #[utoipa::path(
     get, path = "/v1/admin/tokens", tag = "tokens",
     responses((status = 200, description = "The tokens", body = TokenList)),
@@ -80,14 +80,15 @@ pub async fn list(call: Call<ManageTokens>) -> Reply {
     Ok(HttpResponse::Ok().json(TokenList { items }))
 }
 
-/// Creates a second live token of the same name, tenant, role and settings. Both are valid until the older one is revoked.
+/// Creates a second live token with the same name, tenant, role and settings. Both tokens are valid until you revoke
+/// the older one.
 #[utoipa::path(
     post, path = "/v1/admin/tokens/{name}:rotate", tag = "tokens",
     params(("name" = String, Path, description = "The token's name")),
     responses(
-        (status = 201, description = "The new token, shown once", body = MadeToken),
-        (status = 404, description = "No live token of that name"),
-        (status = 409, description = "Two live tokens have this name already, or the token has expired"),
+        (status = 201, description = "The new token, which is shown only once", body = MadeToken),
+        (status = 404, description = "There isn't a live token with this name"),
+        (status = 409, description = "Two live tokens already have this name, or the token has expired"),
     ),
 )]
 pub async fn rotate(call: Call<ManageTokens>, name: web::Path<String>) -> Reply {
@@ -96,17 +97,19 @@ pub async fn rotate(call: Call<ManageTokens>, name: web::Path<String>) -> Reply 
     created(successor)
 }
 
-/// Changes the expiry date of a token, or its right to control lanes and actors. Other replicas follow within ten seconds.
+/// Changes a token's expiration date or its permission to control lanes and actors. Other replicas pick up the change
+/// within ten seconds.
 #[utoipa::path(
     patch, path = "/v1/admin/tokens/{name}", tag = "tokens",
     params(("name" = String, Path, description = "The token's name")),
     request_body(content = TokenSettings),
     responses(
-        (status = 200, description = "The settings after the change", body = TokenSettings),
+        (status = 200, description = "The updated settings", body = TokenSettings),
         (status = 403,
-            description = "Not an administrator, or one without shared_controls while the token would have it"),
-        (status = 404, description = "No live token of that name"),
-        (status = 409, description = "The token's role cannot have shared_controls"),
+            description = "The caller isn't an administrator, or the token would have `shared_controls` and the caller \
+                doesn't"),
+        (status = 404, description = "There isn't a live token with this name"),
+        (status = 409, description = "A token with this role can't have `shared_controls`"),
     ),
 )]
 pub async fn set_token(call: Call<ManageTokens>, name: web::Path<String>, body: web::Payload) -> Reply {
@@ -127,20 +130,21 @@ fn authority(call: &Call<ManageTokens>) -> Result<Authority, ApiError> {
 query! {
     /// Which tokens of a name.
     pub struct RevokeQuery {
-        /// older: only the older of two; all of them if it is not given
+        /// Set this to `older` to revoke only the older of two tokens. By default, all tokens with this name are
+        /// revoked
         which: Option<String> = word(&["older"]),
     }
 }
 
-/// Revokes the live tokens of a name, or only the older of two. Replicas that have cached one may accept it for up to
-/// ten more seconds.
+/// Revokes the live tokens with a given name, or only the older of two. A replica that has cached a token may keep
+/// accepting it for up to ten seconds.
 #[utoipa::path(
     delete, path = "/v1/admin/tokens/{name}", tag = "tokens",
     params(("name" = String, Path, description = "The token's name")),
     responses(
-        (status = 204, description = "Revoked"),
-        (status = 404, description = "No live token of that name"),
-        (status = 409, description = "There is only one"),
+        (status = 204, description = "The tokens were revoked"),
+        (status = 404, description = "There isn't a live token with this name"),
+        (status = 409, description = "There's only one token with this name"),
     ),
 )]
 pub async fn revoke(call: Call<ManageTokens>, name: web::Path<String>, query: QueryString<RevokeQuery>) -> Reply {

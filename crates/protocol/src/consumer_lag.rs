@@ -3,17 +3,17 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// What one consumer has not processed yet.
+/// The events that one consumer hasn't processed yet.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ConsumerLag {
-    /// `group` (of the Redis stream), `reader` (of the feed) or `webhook`.
+    /// `group` (a consumer group of the Redis stream), `reader` (a reader of the feed) or `webhook`.
     pub kind: String,
-    /// Its tenant; empty for a group, which reads the events of all tenants.
+    /// The consumer's tenant. It's empty for a group, because a group reads the events of all tenants.
     pub tenant: String,
     /// Its name.
     pub name: String,
-    /// Events that wait for it. Counting may stop at 10,000.
+    /// The number of events that are waiting for the consumer. Counting may stop at 10,000.
     pub events: i64,
-    /// The age of the oldest of them; 0 if there is none.
+    /// The age of the oldest waiting event, or 0 if there aren't any.
     pub seconds: f64,
 }

@@ -20,13 +20,13 @@ fn limit(number: usize) -> f64 {
 /// A percentile estimated from a histogram.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, ToSchema)]
 pub struct Percentile {
-    /// The middle of its bin in milliseconds; accurate to 10 % above one millisecond.
+    /// The midpoint of the percentile's bin, in milliseconds. Above one millisecond, it's accurate to within 10%.
     #[schema(example = 215.3)]
     pub ms: f64,
     /// The lower bound, inclusive.
     #[schema(example = 197.4)]
     pub from_ms: f64,
-    /// The upper bound, exclusive; null if there is none.
+    /// The upper bound, exclusive. Null if there isn't one.
     #[schema(example = 234.8)]
     pub to_ms: Option<f64>,
 }

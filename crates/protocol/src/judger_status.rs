@@ -154,25 +154,27 @@ pub enum JobState {
     Unknown,
 }
 
-/// A sandbox of the judger.
+/// One of the judger's sandboxes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 pub struct SandboxStatus {
-    /// `local`, or the address and port of a go-judge.
+    /// `local`, or the address and port of a go-judge server.
     pub name: String,
-    /// Jobs that it takes at once while it has no fault.
+    /// The number of jobs that it can run concurrently while it's working normally.
     pub slots: usize,
-    /// Jobs that it runs now.
+    /// The number of jobs that it's running now.
     pub load: usize,
-    /// Why it gets no jobs.
+    /// Why it isn't getting any jobs.
     pub fault: Option<String>,
-    /// The languages that passed their self-test here. Those that are being tested are in neither list.
+    /// The languages that passed their self-test in this sandbox. Languages that are still being tested don't appear
+    /// here or in `failed_languages`.
     pub languages: Vec<String>,
-    /// The languages that failed it.
+    /// The languages that failed their self-test.
     pub failed_languages: Vec<FailedLanguage>,
-    /// What contains programs in the local sandbox, such as `bubblewrap` and `cgroup`. Empty for a go-judge.
+    /// The mechanisms that isolate programs in the local sandbox, such as `bubblewrap` and `cgroup`. Empty for a
+    /// go-judge server.
     pub protections: Vec<String>,
-    /// What the operator should change in its set-up, although it gets jobs.
+    /// What the operator should change in the sandbox's setup, even though it's getting jobs.
     pub warnings: Vec<String>,
 }
 
@@ -222,12 +224,12 @@ impl LanguageHealth {
     }
 }
 
-/// A language whose known good program failed in a sandbox.
+/// A language whose known-good test program failed in a sandbox.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 pub struct FailedLanguage {
     pub language: String,
-    /// What went wrong; it may quote the compiler.
+    /// What went wrong. The text may quote the compiler.
     pub reason: String,
     /// True if its toolchain wasn't found, the judger's settings don't name it, and it hasn't worked here since the
     /// judger started. That isn't a failure to act on.

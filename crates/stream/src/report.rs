@@ -15,16 +15,16 @@ use super::{Connection, EVENT_STREAMS, StreamResult, Streams};
 /// One stream.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct StreamReport {
-    /// `judge:<lane>`, `results`, `events`, or `own-events` once it is in use.
+    /// `judge:<lane>`, `results`, `events` or, once you publish your own events, `own-events`.
     #[schema(example = "events")]
     pub name: String,
     /// Its key in Redis.
     pub key: String,
-    /// Whether it exists. Reconciler recreates a missing stream within about a second.
+    /// Whether the stream exists. The Reconciler actor recreates a missing stream within about a second.
     pub exists: bool,
-    /// Entries in it.
+    /// The number of entries in the stream.
     pub length: u64,
-    /// Age of its oldest entry, seconds.
+    /// The age of its oldest entry, in seconds.
     pub oldest_seconds: Option<f64>,
     /// Its consumer groups.
     pub groups: Vec<GroupReport>,
@@ -33,17 +33,17 @@ pub struct StreamReport {
 /// A consumer group.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct GroupReport {
-    /// Its name; `judge-relay` is the service's own.
+    /// The group's name. The service's own group is called `judge-relay`.
     #[schema(example = "my-judge")]
     pub name: String,
-    /// Entries read and not acked.
+    /// The number of entries that have been read but not acknowledged.
     pub pending: u64,
-    /// Entries that it has not read yet; null: Redis does not know.
+    /// The number of entries that the group hasn't read yet. Null if Redis doesn't know.
     pub lag: Option<u64>,
-    /// Age of the oldest entry that it has not read yet, seconds; null: it has read them all. A consumer of `events` loses events when this
-    /// reaches JUDGE_RELAY_EVENTS_AGE_MS.
+    /// The age in seconds of the oldest entry that the group hasn't read yet, or null if it has read them all. A
+    /// consumer of `events` loses events when this age reaches `JUDGE_RELAY_EVENTS_AGE_MS`.
     pub behind_seconds: Option<f64>,
-    /// The last entry that it was given.
+    /// The last entry that was delivered to the group.
     pub last_delivered_id: String,
     /// Its consumers.
     pub consumers: Vec<ConsumerReport>,
@@ -52,11 +52,11 @@ pub struct GroupReport {
 /// A consumer.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct ConsumerReport {
-    /// Its name. In the service's own group, this is the process's id.
+    /// Its name. In the service's own group, this is the process's ID.
     pub name: String,
-    /// Entries that it has read and not acked.
+    /// The number of entries that it has read but not acknowledged.
     pub pending: u64,
-    /// Seconds since its last read.
+    /// The number of seconds since its last read.
     pub idle_seconds: f64,
 }
 

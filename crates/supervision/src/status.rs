@@ -26,11 +26,11 @@ pub struct FailureStatus {
     pub kind: FailureKind,
     /// The message.
     pub text: String,
-    /// When, by this process's clock.
+    /// When it happened, according to this process's clock.
     pub at: DateTime<Utc>,
 }
 
-/// How a pass ended.
+/// How a loop iteration ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PassOutcome {
@@ -38,18 +38,18 @@ pub enum PassOutcome {
     Progress,
     /// There was nothing (more) to do.
     Idle,
-    /// The boundary failed; the text says why.
+    /// The system that the actor depends on failed. The text says why.
     Error(String),
 }
 
-/// The last pass of a loop.
+/// The last iteration of a loop.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct PassStatus {
     /// How it ended.
     pub outcome: PassOutcome,
-    /// When it ended, by this process's clock.
+    /// When it ended, according to this process's clock.
     pub at: DateTime<Utc>,
-    /// How long ago that was, in milliseconds, by a monotonic clock.
+    /// How long ago it ended, in milliseconds, according to a monotonic clock.
     pub age_ms: u64,
 }
 
@@ -60,23 +60,23 @@ pub struct ActorStatus {
     pub name: String,
     /// Its lifecycle state.
     pub state: ActorState,
-    /// A description of what it waits for.
+    /// A description of what the actor is waiting for.
     pub waits_for: String,
-    /// The external cause that it is blocked by; null if there is none.
+    /// The external cause that's blocking the actor, or null if there isn't one.
     #[serde(rename = "hindrance")]
     pub blocked_by: Option<String>,
-    /// Restarts since the process started, including requested ones.
+    /// The number of restarts since the process started, including requested ones.
     pub restarts: u64,
-    /// The wait before the restart that is pending, in milliseconds.
+    /// The delay before the pending restart, in milliseconds.
     pub back_off_ms: Option<u64>,
-    /// Its last failure, if it ever failed.
+    /// Its last failure, if it has ever failed.
     pub last_failure: Option<FailureStatus>,
-    /// Its last pass, if it runs a loop and one has ended.
+    /// Its last loop iteration, if it runs a loop and has completed one.
     pub last_pass: Option<PassStatus>,
-    /// Passes in a row that ended in an error.
+    /// The number of consecutive loop iterations that ended in an error.
     pub consecutive_errors: u64,
-    /// Passes that have ended.
+    /// The number of loop iterations that have ended.
     pub passes: u64,
-    /// The number of supervisor heartbeats that it has answered.
+    /// The number of supervisor heartbeats that the actor has responded to.
     pub turns: u64,
 }

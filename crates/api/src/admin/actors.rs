@@ -11,11 +11,12 @@ use crate::call::{Call, ReadStatus, Reply, SharedControls};
 /// The actors of all live processes.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ActorList {
-    /// The processes, by host.
+    /// The processes, sorted by host.
     pub items: Vec<InstanceActors>,
 }
 
-/// Lists the actors of every live process: state, what they wait for, restarts, last failure, last pass.
+/// Lists the actors of every live process. Each entry shows the actor's state, what it's waiting for, its restarts, its
+/// last failure and its last loop iteration.
 #[utoipa::path(
     get, path = "/v1/admin/actors", tag = "operators",
     responses((status = 200, description = "The actors", body = ActorList)),
@@ -25,16 +26,16 @@ pub async fn list(call: Call<ReadStatus>) -> Reply {
     Ok(HttpResponse::Ok().json(ActorList { items }))
 }
 
-/// Restarts an actor gracefully, in all live processes or in one. The actor gets up to ten seconds to finish its work
-/// and keeps its queued messages. The restart does not count as a failure.
+/// Restarts an actor gracefully, either in all live processes or in just one. The actor gets up to ten seconds to
+/// finish its work, and it keeps its queued messages. The restart doesn't count as a failure.
 #[utoipa::path(
     post, path = "/v1/admin/actors/{name}:restart", tag = "operators",
     params(("name" = String, Path, description = "The actor's name")),
     request_body(content = Option<RestartActor>),
     responses(
         (status = 202, description = "The command was issued", body = IssuedCommands),
-        (status = 404, description = "No such actor; the response lists the valid names"),
-        (status = 409, description = "No such live process, or several with that host name"),
+        (status = 404, description = "The actor doesn't exist. The response lists the valid names"),
+        (status = 409, description = "No live process matches, or several have that host name"),
     ),
 )]
 pub async fn restart(call: Call<SharedControls>, name: web::Path<String>, body: web::Payload) -> Reply {
@@ -42,15 +43,15 @@ pub async fn restart(call: Call<SharedControls>, name: web::Path<String>, body: 
     Ok(HttpResponse::Accepted().json(actors::restart(call.session(), &name, input).await?))
 }
 
-/// Injects a failure into an actor, in processes with JUDGE_RELAY_DRILLS=true. It counts as a real failure.
+/// Injects a failure into an actor, in processes that run with `JUDGE_RELAY_DRILLS=true`. It counts as a real failure.
 #[utoipa::path(
     post, path = "/v1/admin/actors/{name}:crash", tag = "operators",
     params(("name" = String, Path, description = "The actor's name")),
     request_body(content = CrashActor),
     responses(
         (status = 202, description = "The command was issued", body = IssuedCommands),
-        (status = 404, description = "No such actor; the response lists the valid names"),
-        (status = 409, description = "Drills are not enabled, or `instance` does not name exactly one live process"),
+        (status = 404, description = "The actor doesn't exist. The response lists the valid names"),
+        (status = 409, description = "Drills aren't enabled, or `instance` doesn't match exactly one live process"),
     ),
 )]
 pub async fn crash(call: Call<SharedControls>, name: web::Path<String>, body: web::Payload) -> Reply {

@@ -20,19 +20,19 @@ page! {
 query! {
     /// Which actions.
     pub struct AuditQuery {
-        /// By this token or person
+        /// Only actions by this token or person
         actor: Option<String> = id(),
-        /// Of this kind: lane.pause, or lane for all actions on lanes
+        /// Only actions of this kind, such as `lane.pause`, or `lane` for all actions on lanes
         action: Option<String> = id(),
-        /// On this target: a submission id, a lane or an actor
+        /// Only actions on this target, which can be a submission ID, a lane or an actor
         target: Option<String> = id(),
-        /// Words that are all part of the actor, action, target, outcome or reason, or of a submission that the action
-        /// affected: pause contest
+        /// Words to search for, such as `pause contest`. Each word must appear in the actor, action, target, outcome or
+        /// reason, or in a submission that the action affected
         search: Option<String> = text(),
-        /// At this time or later: 2030-01-31T12:00:00Z
+        /// Only actions at or after this time, such as `2030-01-31T12:00:00Z`
         #[param(value_type = Option<String>)]
         from: Option<DateTime<Utc>> = time(),
-        /// Before this time
+        /// Only actions before this time
         #[param(value_type = Option<String>)]
         to: Option<DateTime<Utc>> = time(),
     }
@@ -46,10 +46,11 @@ impl AuditQuery {
     }
 }
 
-/// Lists operator actions, including refused ones, on the tenant's submissions and on resources that all tenants share.
+/// Lists operator actions, including rejected ones. The list covers the tenant's submissions and the resources that all
+/// tenants share.
 #[utoipa::path(
     get, path = "/v1/admin/audit", tag = "operators",
-    responses((status = 200, description = "A page", body = AuditList)),
+    responses((status = 200, description = "One page of the list", body = AuditList)),
 )]
 pub async fn list(call: Call<ReadStatus>, query: QueryString<(AuditQuery, Paging)>) -> Reply {
     let (conditions, Paging { after, limit }) = query.read()?;

@@ -28,17 +28,17 @@ use crate::query::QueryString;
 #[derive(Clone, Debug, Serialize, ToSchema)]
 #[schema(as = RejudgeBatch)]
 pub struct BatchAnswer {
-    /// Its id.
+    /// Its ID.
     pub id: Uuid,
-    /// running, paused, cancelled or done. A comparison can also be `compared` (all items are rejudged; apply or cancel
-    /// it) or applying.
+    /// `running`, `paused`, `cancelled` or `done`. A comparison can also be `compared` or `applying`. Once it's
+    /// `compared`, all its items have been rejudged, and you can apply or cancel it.
     #[schema(value_type = String, example = "running")]
     pub state: OrUnknown<BatchState>,
-    /// Whether the batch is a comparison: the current verdicts stay unchanged until it is applied.
+    /// Whether the batch is a comparison, which leaves the current verdicts unchanged until you apply it.
     pub shadow: bool,
-    /// How often each submission is judged.
+    /// How many times each submission is judged.
     pub repeat: i32,
-    /// How many submissions got different verdicts or scores in their runs; null in lists.
+    /// The number of submissions whose verdict or score differed between runs. Null in lists.
     pub unstable: Option<i64>,
     /// The reason, as free text.
     pub reason: Option<String>,
@@ -49,15 +49,15 @@ pub struct BatchAnswer {
     /// The selection as it was requested.
     #[schema(value_type = Object)]
     pub selection: serde_json::Value,
-    /// Is every request patched?
+    /// Whether the batch patches every request.
     pub patched: bool,
-    /// The lane of its generations.
+    /// The lane that its rejudges use.
     pub lane: String,
-    /// Maximum number of its rejudges in progress at once.
+    /// The maximum number of its rejudges that can be in progress concurrently.
     pub open_max: i32,
-    /// Are all its submissions selected?
+    /// Whether the batch has finished selecting its submissions.
     pub selected: bool,
-    /// How many submissions were selected so far.
+    /// The number of submissions selected so far.
     pub count: i32,
     /// The number of items in each state.
     pub items: ItemsAnswer,
@@ -65,46 +65,48 @@ pub struct BatchAnswer {
     pub updated_at: DateTime<Utc>,
     /// When its last item finished.
     pub finished_at: Option<DateTime<Utc>>,
-    /// The verdicts that it changed; not included in lists.
+    /// The verdicts that the batch changed. Not included in lists.
     pub changes: Vec<ChangeAnswer>,
-    /// The verdicts that stayed the same; not included in lists.
+    /// The verdicts that stayed the same. Not included in lists.
     pub unchanged: Vec<ChangeAnswer>,
-    /// The scores that it changed; null in lists.
+    /// The scores that the batch changed. Null in lists.
     pub score_changes: Option<ScoreChanges>,
-    /// What it replaces in the requests; null in lists.
+    /// What the batch replaces in the requests. Null in lists.
     pub replaces: Option<Replacements>,
-    /// The first 100 items that could not be started; not included in lists.
+    /// The first 100 items that couldn't be started. Not included in lists.
     pub failures: Vec<FailureAnswer>,
-    /// The first 100 submissions that it skipped as `overtaken`; not included in lists.
+    /// The first 100 submissions that the batch skipped as `overtaken`. Not included in lists.
     pub overtaken: Vec<Uuid>,
-    /// Of a comparison that can be applied, or was: the submissions that arrived meanwhile. Null in lists.
+    /// For a comparison that's ready to apply or has been applied, the submissions that arrived in the meantime. Null
+    /// in lists.
     pub arrived: Option<Arrivals>,
-    /// Its rejudges that a client has cancelled, so that the old verdict still counts. Null if none, and in lists.
+    /// The rejudges that a client canceled, which means that the old verdict still counts. Null if there aren't any,
+    /// and in lists.
     pub cancelled_by_client: Option<CancelledRejudges>,
-    /// Its rejudges that wait for a failing language or file. They count towards `open_max`. Null in lists.
+    /// The rejudges that are blocked by a failing language or file. They count toward `open_max`. Null in lists.
     pub blocked: Option<Vec<BlockedRejudges>>,
 }
 
 /// The number of a batch's items in each state.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct ItemsAnswer {
-    /// Not started yet.
+    /// Items that haven't started yet.
     pub waiting: i64,
-    /// Being rejudged.
+    /// Items that are being rejudged.
     pub begun: i64,
-    /// Rejudged.
+    /// Items that have been rejudged.
     pub judged: i64,
-    /// Parked; an operator must act.
+    /// Items that are parked until an operator steps in.
     pub parked: i64,
-    /// Cancelled individually.
+    /// Items that were canceled individually.
     pub cancelled: i64,
-    /// Another rejudge or a cancellation came first.
+    /// Items for which another rejudge or a cancellation came first.
     pub overtaken: i64,
-    /// They could not be started or applied.
+    /// Items that couldn't be started or applied.
     pub failed: i64,
-    /// The verdict of their copy was applied.
+    /// Items whose copy's verdict was applied.
     pub applied: i64,
-    /// They were left out when the batch was applied.
+    /// Items that were left out when the batch was applied.
     pub excluded: i64,
 }
 
@@ -115,11 +117,11 @@ pub struct ChangeAnswer {
     pub before: Option<String>,
     /// The new verdict.
     pub after: String,
-    /// How many submissions.
+    /// The number of submissions.
     pub count: i64,
 }
 
-/// An item that could not be started.
+/// An item that couldn't be started.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct FailureAnswer {
     /// The submission.
@@ -177,28 +179,29 @@ impl From<BatchRow> for BatchAnswer {
 }
 
 page! {
-    /// Batches of a tenant.
+    /// A tenant's rejudge batches.
     pub struct BatchList {
         /// The batches, newest first.
         items: Vec<BatchAnswer>,
     }
 }
 
-/// Rejudges many submissions. With `dry_run` it only counts them and validates the patch.
+/// Rejudges many submissions. With `dry_run`, it only counts them and validates the patch.
 #[utoipa::path(
     post, path = "/v1/admin/rejudge-batches", tag = "operators",
     params(
         ("Idempotency-Key" = Option<String>, Header,
-            description = "1 to 255 visible ASCII characters; the same key with the same body is the same batch"),
+            description = "1 to 255 visible ASCII characters. If you resend the same key and body, you get the \
+                original batch"),
     ),
     request_body(content = CreateBatch),
     responses(
-        (status = 200, description = "A dry run: what would be rejudged", body = PreviewAnswer),
-        (status = 201, description = "The batch is committed and starts running", body = BatchAnswer, headers(
+        (status = 200, description = "For a dry run, a preview of what would be rejudged", body = PreviewAnswer),
+        (status = 201, description = "The batch is committed and will start running", body = BatchAnswer, headers(
             ("Location" = String, description = "The URL of the new resource"),
-            ("Idempotency-Replayed" = bool, description = "Present when an earlier request created it"),
+            ("Idempotency-Replayed" = bool, description = "Present if an earlier request created the resource"),
         )),
-        (status = 409, description = "The key belongs to another batch"),
+        (status = 409, description = "The key was already used for a different batch"),
     ),
 )]
 pub async fn make(call: Call<Operate>, body: web::Payload) -> Reply {
@@ -213,10 +216,10 @@ pub async fn make(call: Call<Operate>, body: web::Payload) -> Reply {
     })
 }
 
-/// Lists the batches of the tenant, newest first.
+/// Lists the tenant's batches, newest first.
 #[utoipa::path(
     get, path = "/v1/admin/rejudge-batches", tag = "operators",
-    responses((status = 200, description = "A page", body = BatchList)),
+    responses((status = 200, description = "One page of the list", body = BatchList)),
 )]
 pub async fn list(call: Call<ReadStatus>, query: QueryString<Paging>) -> Reply {
     let Paging { after, limit } = query.read()?;
@@ -225,13 +228,13 @@ pub async fn list(call: Call<ReadStatus>, query: QueryString<Paging>) -> Reply {
     Ok(HttpResponse::Ok().json(BatchList::from(page)))
 }
 
-/// Reads a batch with its progress, changes and failures.
+/// Returns a batch with its progress, changes and failures.
 #[utoipa::path(
     get, path = "/v1/admin/rejudge-batches/{id}", tag = "operators",
-    params(("id" = Uuid, Path, description = "The batch's id")),
+    params(("id" = Uuid, Path, description = "The batch's ID")),
     responses(
         (status = 200, description = "The batch", body = BatchAnswer),
-        (status = 404, description = "The tenant has no such batch"),
+        (status = 404, description = "The batch doesn't exist in this tenant"),
     ),
 )]
 pub async fn read(call: Call<ReadStatus>, id: web::Path<String>) -> Reply {
@@ -245,11 +248,11 @@ macro_rules! controls {
         $(#[doc = $help])+
         #[utoipa::path(
             post, path = $path, tag = "operators",
-            params(("id" = Uuid, Path, description = "The batch's id")),
+            params(("id" = Uuid, Path, description = "The batch's ID")),
             responses(
-                (status = 200, description = "The batch as it is now", body = BatchAnswer),
-                (status = 404, description = "The tenant has no such batch"),
-                (status = 409, description = "Its state does not allow it"),
+                (status = 200, description = "The updated batch", body = BatchAnswer),
+                (status = 404, description = "The batch doesn't exist in this tenant"),
+                (status = 409, description = "The batch's state doesn't allow this action"),
             ),
         )]
         pub async fn $name(call: Call<Operate>, id: web::Path<String>) -> Reply {
@@ -260,11 +263,11 @@ macro_rules! controls {
 }
 
 controls! {
-    /// Pauses a batch. Rejudges that have started continue.
+    /// Pauses a batch. Rejudges that have already started will continue.
     pause "/v1/admin/rejudge-batches/{id}:pause" Control::Pause;
     /// Resumes a paused batch.
     resume "/v1/admin/rejudge-batches/{id}:resume" Control::Resume;
-    /// Cancels a batch. Rejudges that have started continue and can be cancelled individually. A comparison is
-    /// discarded entirely.
+    /// Cancels a batch. Rejudges that have already started will continue, but you can cancel them individually. A
+    /// comparison is discarded entirely.
     cancel "/v1/admin/rejudge-batches/{id}:cancel" Control::Cancel;
 }

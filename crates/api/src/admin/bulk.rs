@@ -19,15 +19,15 @@ use crate::call::{Call, Operate, Reply};
 pub struct ManyAnswer {
     /// Always false.
     pub dry_run: bool,
-    /// How many submissions were changed.
+    /// The number of submissions that were changed.
     pub done: usize,
-    /// The submissions that were refused, with the reasons.
+    /// The submissions that were rejected, each with the reason.
     pub refused: Vec<Refused>,
-    /// To continue, repeat the request with this value as `after`. Null: none are left.
+    /// To continue, resend the request with this value as `after`. Null if there aren't any submissions left.
     pub next: Option<Uuid>,
 }
 
-/// A submission that was left as it is.
+/// A submission that was left unchanged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct Refused {
     /// The submission.
@@ -69,7 +69,7 @@ macro_rules! verbs {
         #[utoipa::path(
             post, path = $path, tag = "operators",
             request_body(content = ChangeMany),
-            responses((status = 200, description = "The outcome, or the preview of a dry run", body = ManyOrPreview)),
+            responses((status = 200, description = "The outcome, or a preview for a dry run", body = ManyOrPreview)),
         )]
         pub async fn $name(call: Call<Operate>, body: web::Payload) -> Reply {
             execute(&call, body, async |session, input| bulk::$name(session, input).await).await
@@ -77,7 +77,7 @@ macro_rules! verbs {
     )+};
 }
 
-/// The two forms of an answer.
+/// The response, which is either an outcome or a preview.
 #[derive(Serialize, ToSchema)]
 #[serde(untagged)]
 pub enum ManyOrPreview {
@@ -88,8 +88,8 @@ pub enum ManyOrPreview {
 }
 
 verbs! {
-    /// Sends the parked submissions of a selection again, 500 at a time, newest first.
+    /// Redrives the parked submissions in a selection, 500 at a time, newest first.
     redrive "/v1/admin/submissions:redrive";
-    /// Cancels the submissions of a selection before their verdict, 500 at a time, newest first.
+    /// Cancels the submissions in a selection that are still waiting for their verdict, 500 at a time, newest first.
     cancel "/v1/admin/submissions:cancel";
 }

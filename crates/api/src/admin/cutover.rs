@@ -15,7 +15,7 @@ use crate::call::{Call, Operate, ReadStatus, Reply};
 use crate::paging::Paged;
 use crate::query::{QueryString, query};
 
-/// Reads which new submissions are live, and which failing case decides a verdict.
+/// Returns the cutover rule, which decides which new submissions are live and which failing case determines a verdict.
 #[utoipa::path(
     get, path = "/v1/admin/cutover", tag = "cutover",
     responses((status = 200, description = "The rule", body = CutoverRule)),
@@ -24,11 +24,11 @@ pub async fn read(call: Call<ReadStatus>) -> Reply {
     Ok(HttpResponse::Ok().json(call.store(store::rule(call.pool(), call.tenant())).await?))
 }
 
-/// Changes the rule, for new keys and new results only.
+/// Changes the cutover rule. The change only affects new keys and new results.
 #[utoipa::path(
     patch, path = "/v1/admin/cutover", tag = "cutover",
     request_body(content = SetCutover),
-    responses((status = 200, description = "The rule as it is now", body = CutoverRule)),
+    responses((status = 200, description = "The updated rule", body = CutoverRule)),
 )]
 pub async fn update(call: Call<Operate>, body: web::Payload) -> Reply {
     let input = call.command(body).await?;
@@ -39,13 +39,14 @@ pub async fn update(call: Call<Operate>, body: web::Payload) -> Reply {
 /// A page of the comparison.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct ShadowComparison {
-    /// Counts up to 50,000 shadows from the start of this page on. Read it on the first page.
+    /// The counts for up to 50,000 shadows, starting from the beginning of this page. Use the value from the first
+    /// page.
     pub agreement: Agreement,
-    /// False if there are more shadows than `agreement` counts. `judge-relay cutover report` counts all.
+    /// False if there are more shadows than `agreement` covers. To count all of them, use `judge-relay cutover report`.
     pub is_complete: bool,
-    /// Newest first. Even an empty page can have a successor.
+    /// The differences, newest first. An empty page doesn't mean you've reached the end.
     pub items: Vec<ShadowDifference>,
-    /// Pass it as `after` for the next page; null on the last one.
+    /// Pass this as `after` to get the next page. Null on the last page.
     pub next: Option<String>,
     /// The URL of the next page.
     pub next_url: Option<String>,
@@ -54,16 +55,16 @@ pub struct ShadowComparison {
 query! {
     /// Which shadow submissions.
     pub struct ComparisonQuery {
-        /// Submitted at or after this time
+        /// Only shadows submitted at or after this time
         from: Option<DateTime<Utc>> = time(),
-        /// Submitted before this time
+        /// Only shadows submitted before this time
         to: Option<DateTime<Utc>> = time(),
-        /// Only this problem
+        /// Only shadows for this problem
         problem_id: Option<String> = id(),
-        /// `next` of the previous page
+        /// The `next` value from the previous page
         #[param(value_type = Option<String>)]
         after: Option<Uuid> = cursor(),
-        /// The size of a page
+        /// The page size
         #[param(value_type = Option<u16>, minimum = 1, maximum = 200)]
         limit: i64 = page_size(),
     }
@@ -76,10 +77,10 @@ impl ComparisonQuery {
     }
 }
 
-/// Compares the shadow submissions with the old pipeline's verdicts, and lists the differences.
+/// Compares the shadow submissions with the old pipeline's verdicts and lists the differences.
 #[utoipa::path(
     get, path = "/v1/admin/cutover/differences", tag = "cutover",
-    responses((status = 200, description = "A page", body = ShadowComparison)),
+    responses((status = 200, description = "One page of the list", body = ShadowComparison)),
 )]
 pub async fn differences(call: Call<ReadStatus>, query: QueryString<ComparisonQuery>) -> Reply {
     let (filter, limit) = query.read()?.filter_and_limit();

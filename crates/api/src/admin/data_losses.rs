@@ -13,29 +13,29 @@ use crate::error::ApiError;
 use crate::paging::{Paged, Paging};
 use crate::query::QueryString;
 
-/// The losses.
+/// A list of data losses.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct DataLossList {
-    /// The newest 100, newest first.
+    /// The 100 most recent losses, newest first.
     pub items: Vec<DataLoss>,
-    /// Says that more may be missing, and what to do.
+    /// A reminder that more data may be missing, with advice on what to do.
     pub note: &'static str,
 }
 
 /// A page of missing submissions.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct MissingSubmissionList {
-    /// Oldest first.
+    /// The missing submissions, oldest first.
     pub items: Vec<MissingSubmission>,
-    /// The value of `after` for the next page; null on the last one.
+    /// Pass this as `after` to get the next page. Null on the last page.
     pub next: Option<String>,
-    /// The URL of the next page; null on the last one.
+    /// The URL of the next page. Null on the last page.
     pub next_url: Option<String>,
-    /// Says that more may be missing, and what to do.
+    /// A reminder that more data may be missing, with advice on what to do.
     pub note: &'static str,
 }
 
-/// Lists the time ranges whose commits PostgreSQL has lost in a failover or restore.
+/// Lists the time ranges in which PostgreSQL lost commits because of a failover or restore.
 #[utoipa::path(
     get, path = "/v1/admin/data-losses", tag = "operators",
     responses((status = 200, description = "The losses", body = DataLossList)),
@@ -45,13 +45,14 @@ pub async fn list(call: Call<ReadStatus>) -> Reply {
     Ok(HttpResponse::Ok().json(DataLossList { items, note: NOTE }))
 }
 
-/// Lists the tenant's submissions that are known to be missing. The environment's administrator also sees those of no known tenant.
+/// Lists the tenant's submissions that are known to be missing. The environment's administrator also sees submissions
+/// whose tenant is unknown.
 #[utoipa::path(
     get, path = "/v1/admin/data-losses/{id}/submissions", tag = "operators",
-    params(("id" = uuid::Uuid, Path, description = "The loss")),
+    params(("id" = uuid::Uuid, Path, description = "The ID of the data loss")),
     responses(
-        (status = 200, description = "A page", body = MissingSubmissionList),
-        (status = 404, description = "No such loss"),
+        (status = 200, description = "One page of the list", body = MissingSubmissionList),
+        (status = 404, description = "The data loss doesn't exist"),
     ),
 )]
 pub async fn missing(call: Call<ReadStatus>, id: web::Path<String>, query: QueryString<Paging>) -> Reply {

@@ -16,17 +16,17 @@ use crate::call::{Call, Operate, Reply};
 pub struct DeadLettersAnswer {
     /// True if this was a dry run.
     pub dry_run: bool,
-    /// How many dead letters of the cause there are; with `ids`: how many were named.
+    /// The number of dead letters with this cause or, if you sent `ids`, the number that you listed.
     pub matched: i64,
-    /// How many submissions were redriven.
+    /// The number of submissions that were redriven.
     pub redriven: usize,
-    /// How many dead letters of the cause are left for another call.
+    /// The number of dead letters with this cause that are left for another request.
     pub left: i64,
-    /// Each dead letter.
+    /// The outcome for each dead letter.
     pub items: Vec<DeadLetterAnswer>,
 }
 
-/// Redrives the submissions of dead letters. Repeat it until `left` is 0.
+/// Redrives the submissions that the dead letters belong to. Resend the request until `left` is 0.
 #[utoipa::path(
     post, path = "/v1/admin/dead-letters:redrive", tag = "operators",
     request_body(content = RedriveDeadLetters),
@@ -45,17 +45,19 @@ pub async fn redrive_dead_letters(call: Call<Operate>, body: web::Payload) -> Re
 pub struct DismissAnswer {
     /// True if this was a dry run.
     pub dry_run: bool,
-    /// How many dead letters of the cause can be dismissed; with `ids`: how many were named.
+    /// The number of dead letters with this cause that can be dismissed or, if you sent `ids`, the number that you
+    /// listed.
     pub matched: i64,
-    /// How many were dismissed, or would be.
+    /// The number of dead letters that were dismissed, or that would be in a dry run.
     pub dismissed: usize,
-    /// How many dead letters of the cause are left for another call.
+    /// The number of dead letters with this cause that are left for another request.
     pub left: i64,
-    /// Each dead letter: `dismissed` (in a dry run `found`), `refused`, `not_found`.
+    /// The outcome for each dead letter: `dismissed` (`found` in a dry run), `refused` or `not_found`.
     pub items: Vec<DeadLetterAnswer>,
 }
 
-/// Dismisses dead letters. Those of parked submissions are refused: redrive, rejudge or cancel the submission instead.
+/// Dismisses dead letters. You can't dismiss the dead letter of a parked submission, so redrive, rejudge or cancel the
+/// submission instead.
 #[utoipa::path(
     post, path = "/v1/admin/dead-letters:dismiss", tag = "operators",
     request_body(content = DismissDeadLetters),

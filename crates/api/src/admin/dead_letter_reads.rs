@@ -30,7 +30,7 @@ page! {
     }
 }
 
-/// Dead letters by cause.
+/// Dead letters, grouped by cause.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct GroupList {
     /// The groups, most frequent first.
@@ -41,14 +41,15 @@ pub struct GroupList {
 #[derive(Clone, Debug, Serialize, ToSchema)]
 #[schema(as = WholeLetter)]
 pub struct DeadLetterDetails {
-    /// The dead letter.
+    /// The dead letter's ID.
     #[serde(flatten)]
     pub dead_letter: DeadLetter,
-    /// The fields of a stream entry or the body of a finish callback. Null if there is none, and for viewers.
+    /// The fields of a stream entry or the body of a result callback. Null if there isn't a payload, and for viewers.
     pub payload: Option<Payload>,
-    /// Is there a payload that the role may not see?
+    /// Whether there's a payload that your role isn't allowed to see.
     pub payload_redacted: bool,
-    /// Why the problem's checker, interactor or driver failed, while the submission is parked. For operators only.
+    /// While the submission is parked, the reason why the problem's checker, interactor or driver failed. Only
+    /// operators can see this.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub checker_failure: Option<CheckerFailure>,
@@ -82,17 +83,17 @@ pub fn whose(caller: &Caller) -> TenantScope<'_> {
 query! {
     /// Which dead letters.
     pub struct DeadLetterQuery {
-        /// open, resolved or all; open if it is not given
+        /// `open` (the default), `resolved` or `all`
         state: Option<String> = word(&STATES),
-        /// Of this cause
+        /// Only dead letters with this cause
         cause_class: Option<String> = id(),
-        /// Written by this actor
+        /// Only dead letters written by this actor
         boundary: Option<String> = id(),
-        /// Of submissions for this problem
+        /// Only those that belong to submissions for this problem
         problem_id: Option<String> = id(),
-        /// Of submissions that have these words in their id, external id, user, problem or contest
+        /// Only dead letters whose submission contains these words in its ID, external ID, user, problem or contest
         search: Option<String> = text(),
-        /// Written at this time or later
+        /// Only dead letters written at or after this time
         #[param(value_type = Option<String>)]
         since: Option<DateTime<Utc>> = time(),
     }
@@ -107,10 +108,11 @@ impl DeadLetterQuery {
     }
 }
 
-/// Lists dead letters, newest first. Only the environment's administrator sees those without a known submission.
+/// Lists dead letters, newest first. Dead letters without a known submission are visible only to the environment's
+/// administrator.
 #[utoipa::path(
     get, path = "/v1/admin/dead-letters", tag = "operators",
-    responses((status = 200, description = "A page", body = DeadLetterList)),
+    responses((status = 200, description = "One page of the list", body = DeadLetterList)),
 )]
 pub async fn list(call: Call<ReadStatus>, query: QueryString<(DeadLetterQuery, Paging)>) -> Reply {
     let (conditions, Paging { after, limit }) = query.read()?;
@@ -121,7 +123,8 @@ pub async fn list(call: Call<ReadStatus>, query: QueryString<(DeadLetterQuery, P
     Ok(HttpResponse::Ok().json(DeadLetterList::from(page)))
 }
 
-/// Groups dead letters by cause and actor, with their count, first and last occurrence, and the newest as an example.
+/// Groups dead letters by cause and actor. Each group includes a count, the first and last occurrence, and the newest
+/// dead letter as an example.
 #[utoipa::path(
     get, path = "/v1/admin/dead-letter-groups", tag = "operators",
     responses((status = 200, description = "The groups", body = GroupList)),
@@ -132,13 +135,13 @@ pub async fn groups(call: Call<ReadStatus>, query: QueryString<DeadLetterQuery>)
     Ok(HttpResponse::Ok().json(GroupList { items }))
 }
 
-/// Reads a dead letter with its payload. Viewers do not see the payload.
+/// Returns a dead letter with its payload. Viewers can't see the payload.
 #[utoipa::path(
     get, path = "/v1/admin/dead-letters/{id}", tag = "operators",
-    params(("id" = Uuid, Path, description = "The dead letter's id")),
+    params(("id" = Uuid, Path, description = "The dead letter's ID")),
     responses(
-        (status = 200, description = "The letter", body = DeadLetterDetails),
-        (status = 404, description = "The tenant has no such dead letter"),
+        (status = 200, description = "The dead letter", body = DeadLetterDetails),
+        (status = 404, description = "The dead letter doesn't exist in this tenant"),
     ),
 )]
 pub async fn read(call: Call<ReadStatus>, id: web::Path<String>) -> Reply {

@@ -14,62 +14,63 @@ use super::id_in;
 use crate::call::{Call, Operate, Reply};
 use crate::reads;
 
-/// A submission after its exclusion or inclusion.
+/// A submission that has just been excluded or included.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ExclusionAnswer {
     /// The submission.
     pub id: Uuid,
-    /// Is it excluded now?
+    /// Whether the submission is now excluded.
     pub excluded: bool,
     /// The URL of the submission.
     pub status_url: String,
 }
 
-/// Takes a judged submission out of the counters and of first to solve. Its verdict and history stay.
+/// Excludes a judged submission, so that it no longer affects the counters or who was first to solve the problem. Its
+/// verdict and history are kept.
 #[utoipa::path(
     post, path = "/v1/admin/submissions/{id}:exclude", tag = "operators",
-    params(("id" = Uuid, Path, description = "The submission's id")),
+    params(("id" = Uuid, Path, description = "The submission's ID")),
     request_body(content = Option<SetExcluded>),
     responses(
-        (status = 200, description = "It is excluded", body = ExclusionAnswer),
-        (status = 404, description = "The tenant has no such submission"),
-        (status = 409, description = "It is not judged, or it is excluded already"),
+        (status = 200, description = "The submission is now excluded", body = ExclusionAnswer),
+        (status = 404, description = "The submission doesn't exist in this tenant"),
+        (status = 409, description = "The submission isn't judged, or it's already excluded"),
     ),
 )]
 pub async fn exclude_submission(call: Call<Operate>, id: web::Path<String>, body: web::Payload) -> Reply {
     one(&call, &id, body, ExclusionChange::Exclude).await
 }
 
-/// Excludes the judged submissions of a selection, 500 at a time, newest first.
+/// Excludes the judged submissions in a selection, 500 at a time, newest first.
 #[utoipa::path(
     post, path = "/v1/admin/submissions:exclude", tag = "operators",
     request_body(content = SetManyExcluded),
-    responses((status = 200, description = "The outcome, or the preview of a dry run", body = ManyOrPreview)),
+    responses((status = 200, description = "The outcome, or a preview for a dry run", body = ManyOrPreview)),
 )]
 pub async fn exclude_submissions(call: Call<Operate>, body: web::Payload) -> Reply {
     many(&call, body, ExclusionChange::Exclude).await
 }
 
-/// Counts an excluded submission again.
+/// Makes an excluded submission count again.
 #[utoipa::path(
     post, path = "/v1/admin/submissions/{id}:include", tag = "operators",
-    params(("id" = Uuid, Path, description = "The submission's id")),
+    params(("id" = Uuid, Path, description = "The submission's ID")),
     request_body(content = Option<SetExcluded>),
     responses(
-        (status = 200, description = "It is included", body = ExclusionAnswer),
-        (status = 404, description = "The tenant has no such submission"),
-        (status = 409, description = "It is not excluded, or it is being rejudged"),
+        (status = 200, description = "The submission is now included", body = ExclusionAnswer),
+        (status = 404, description = "The submission doesn't exist in this tenant"),
+        (status = 409, description = "The submission isn't excluded, or it's being rejudged"),
     ),
 )]
 pub async fn include_submission(call: Call<Operate>, id: web::Path<String>, body: web::Payload) -> Reply {
     one(&call, &id, body, ExclusionChange::Include).await
 }
 
-/// Counts the excluded submissions of a selection again, 500 at a time, newest first.
+/// Makes the excluded submissions in a selection count again, 500 at a time, newest first.
 #[utoipa::path(
     post, path = "/v1/admin/submissions:include", tag = "operators",
     request_body(content = SetManyExcluded),
-    responses((status = 200, description = "The outcome, or the preview of a dry run", body = ManyOrPreview)),
+    responses((status = 200, description = "The outcome, or a preview for a dry run", body = ManyOrPreview)),
 )]
 pub async fn include_submissions(call: Call<Operate>, body: web::Payload) -> Reply {
     many(&call, body, ExclusionChange::Include).await

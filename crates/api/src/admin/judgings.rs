@@ -11,17 +11,17 @@ use crate::call::{Call, ReadStatus, Reply};
 /// The judgings of a submission.
 #[derive(Serialize, ToSchema)]
 pub struct JudgingList {
-    /// The newest 100, oldest first.
+    /// The 100 most recent judgings, oldest first.
     pub items: Vec<Judging>,
 }
 
-/// Lists every judging of a submission with its verdict, cases and limits, and who ordered it and why.
+/// Lists every judging of a submission, including its verdict, cases and limits, who requested it and why.
 #[utoipa::path(
     get, path = "/v1/admin/submissions/{id}/judgings", tag = "operators",
-    params(("id" = Uuid, Path, description = "The submission's id")),
+    params(("id" = Uuid, Path, description = "The submission's ID")),
     responses(
         (status = 200, description = "The first judging and the rejudges", body = JudgingList),
-        (status = 404, description = "The tenant has no such submission"),
+        (status = 404, description = "The submission doesn't exist in this tenant"),
     ),
 )]
 pub async fn list(call: Call<ReadStatus>, id: web::Path<String>) -> Reply {

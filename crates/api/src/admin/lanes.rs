@@ -14,11 +14,11 @@ use crate::error::ApiError;
 /// All lanes.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct LaneList {
-    /// In reading order.
+    /// The lanes, in the order that they're read.
     pub items: Vec<LaneReport>,
 }
 
-/// Lists the lanes with their settings, backlog and jobs at the judge.
+/// Lists the lanes with their settings, their backlog and their jobs at the judge.
 #[utoipa::path(
     get, path = "/v1/admin/lanes", tag = "operators",
     responses((status = 200, description = "The lanes", body = LaneList)),
@@ -36,8 +36,8 @@ macro_rules! verbs {
             post, path = $path, tag = "operators",
             params(("name" = String, Path, description = "The lane's name")),
             responses(
-                (status = 200, description = "The lane as it is now", body = LaneReport),
-                (status = 404, description = "There is no such lane"),
+                (status = 200, description = "The updated lane", body = LaneReport),
+                (status = 404, description = "The lane doesn't exist"),
             ),
         )]
         pub async fn $name(call: Call<SharedControls>, name: web::Path<String>) -> Reply {
@@ -47,7 +47,8 @@ macro_rules! verbs {
 }
 
 verbs! {
-    /// Pauses a lane. Every replica stops dispatching from it within a second; jobs at the judge continue.
+    /// Pauses a lane. Every replica stops dispatching from it within a second, but jobs that are already at the judge
+    /// continue.
     pause "/v1/admin/lanes/{name}:pause" true;
     /// Resumes a paused lane.
     resume "/v1/admin/lanes/{name}:resume" false;
@@ -59,8 +60,8 @@ verbs! {
     params(("name" = String, Path, description = "The lane's name")),
     request_body(content = SetLane),
     responses(
-        (status = 200, description = "The lane as it is now", body = LaneReport),
-        (status = 404, description = "There is no such lane"),
+        (status = 200, description = "The updated lane", body = LaneReport),
+        (status = 404, description = "The lane doesn't exist"),
     ),
 )]
 pub async fn set(call: Call<SharedControls>, name: web::Path<String>, body: web::Payload) -> Reply {

@@ -16,18 +16,18 @@ use crate::error::ApiError;
 use crate::paging::{Paged, Paging, page};
 use crate::query::{QueryString, query};
 
-/// What waits to be published.
+/// The rows that are waiting to be published.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct OutboxSummary {
-    /// Each lane in reading order, then the events.
+    /// One item for each lane, in the order that the lanes are read, followed by the events.
     pub items: Vec<Waiting>,
 }
 
 page! {
     /// A page of rows.
     pub struct OutboxList {
-        /// The rows. Each request scans a limited part of the backlog, so a short or empty page can still have a next
-        /// one.
+        /// The rows. Each request scans only part of the backlog, so a short or empty page doesn't mean you've reached
+        /// the end.
         items: Vec<OutboxRow>,
     }
 }
@@ -38,11 +38,11 @@ pub struct OutboxAnswer {
     /// The row.
     #[serde(flatten)]
     pub row: WholeOutboxRow,
-    /// Was its payload left out, because the role may not see it?
+    /// Whether the payload was left out because your role isn't allowed to see it.
     pub payload_redacted: bool,
 }
 
-/// Counts the unpublished rows of all tenants, for each lane and for events.
+/// Counts the unpublished rows of all tenants, separately for each lane and for events.
 #[utoipa::path(
     get, path = "/v1/admin/outbox", tag = "operators",
     responses((status = 200, description = "The counts by destination", body = OutboxSummary)),
@@ -55,11 +55,11 @@ pub async fn summary(call: Call<ReadStatus>) -> Reply {
 query! {
     /// Which rows.
     pub struct OutboxQuery {
-        /// For this destination: judge:<lane> or events
+        /// Only rows for this destination: `judge:<lane>` or `events`
         destination: Option<String> = id(),
-        /// due, leased, later or held; all of them if it is not given
+        /// Only rows in this state: `due`, `leased`, `later` or `held`. By default, all four are included
         state: Option<String> = word(&WAITING),
-        /// Instead of a destination: of this submission, published ones included
+        /// Use this instead of `destination` to list a submission's rows, including the published ones
         submission_id: Option<Uuid> = uuid(),
     }
 }
@@ -71,10 +71,10 @@ pub async fn asked_for(api: &Api, caller: &Caller, query: (OutboxQuery, Paging))
     Ok(caller.view(outbox::list(api.session(caller), filter, limit).await?))
 }
 
-/// Lists unpublished rows, user by user, or all rows of a submission.
+/// Lists the unpublished rows, user by user, or all the rows of one submission.
 #[utoipa::path(
     get, path = "/v1/admin/outbox/rows", tag = "operators",
-    responses((status = 200, description = "A page", body = OutboxList)),
+    responses((status = 200, description = "One page of the list", body = OutboxList)),
 )]
 pub async fn rows(call: Call<ReadStatus>, query: QueryString<(OutboxQuery, Paging)>) -> Reply {
     let found = asked_for(&call.api, &call.caller, query.read()?).await?;
@@ -82,13 +82,13 @@ pub async fn rows(call: Call<ReadStatus>, query: QueryString<(OutboxQuery, Pagin
     Ok(HttpResponse::Ok().json(OutboxList::from(page)))
 }
 
-/// Reads a row with all its columns. Viewers do not see its payload.
+/// Returns a row with all its columns. Viewers can't see the payload.
 #[utoipa::path(
     get, path = "/v1/admin/outbox/rows/{id}", tag = "operators",
-    params(("id" = Uuid, Path, description = "The row's event id")),
+    params(("id" = Uuid, Path, description = "The row's event ID")),
     responses(
         (status = 200, description = "The row", body = OutboxAnswer),
-        (status = 404, description = "The tenant has no such row"),
+        (status = 404, description = "The row doesn't exist in this tenant"),
     ),
 )]
 pub async fn read(call: Call<ReadStatus>, id: web::Path<String>) -> Reply {

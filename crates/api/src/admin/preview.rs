@@ -11,48 +11,51 @@ use utoipa::ToSchema;
 /// What a command would do.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct PreviewAnswer {
-    /// Always true: nothing was changed.
+    /// Always true, because nothing was changed.
     pub dry_run: bool,
-    /// How many submissions.
+    /// The number of submissions.
     pub count: i64,
-    /// False if there are too many to count, and `count` is an estimate.
+    /// False if there are too many submissions to count, in which case `count` is an estimate.
     pub is_exact: bool,
-    /// Counts of the first 10,000 by state and current verdict, most frequent first.
+    /// The first 10,000 submissions, counted by state and current verdict, with the largest group first.
     pub by: Vec<Group>,
-    /// Only for a rejudge batch: how many of the first 10,000 were imported without a source. Their items will fail.
+    /// For a rejudge batch only: how many of the first 10,000 submissions were imported without source code. Their
+    /// items will fail.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cannot_be_rejudged: Option<i64>,
-    /// The newest few of them.
+    /// A few of the newest matching submissions.
     pub examples: Vec<SubmissionSummary>,
-    /// Only for a rejudge batch with a verdict filter.
+    /// Only applies to a rejudge batch with a verdict filter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub queued: Option<QueuedAnswer>,
-    /// Only for a rejudge batch with a patch.
+    /// Only applies to a rejudge batch with a patch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub patch: Option<PatchAnswer>,
 }
 
-/// The result of trying a patch on the newest 200 matches. If it fits none of them, the answer is a 422 instead.
+/// The result of trying a patch on the 200 newest matches. If the patch doesn't fit any of them, you get a 422 instead.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct PatchAnswer {
-    /// The number of requests that it was tried on.
+    /// The number of requests that the patch was tried on.
     pub checked: usize,
-    /// The number of those that it makes invalid. Their items would fail.
+    /// The number of requests that the patch makes invalid. Their items would fail.
     pub failed: usize,
-    /// The first distinct problems.
+    /// The first distinct errors that were found.
     pub problems: Vec<InvalidField>,
 }
 
-/// Unfinished submissions that match all conditions but the verdict. Unless they are included, they are judged with the old tests.
+/// Unfinished submissions that match every condition except the verdict. Unless you include them, they'll be judged
+/// with the old tests.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct QueuedAnswer {
-    /// How many submissions.
+    /// The number of submissions.
     pub count: i64,
-    /// False: `count` is an estimate.
+    /// False if `count` is an estimate.
     pub is_exact: bool,
-    /// Would the batch rejudge them? Then the preview's own `count` and `by` contain them.
+    /// Whether the batch would rejudge these submissions. If so, they're also included in the preview's own `count` and
+    /// `by`.
     pub included: bool,
-    /// The newest of them, at most 100.
+    /// Up to 100 of the newest of these submissions.
     pub examples: Vec<SubmissionSummary>,
 }
 

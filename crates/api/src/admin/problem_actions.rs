@@ -8,16 +8,16 @@ use super::problems::stored;
 use crate::call::{Call, Operate, Reply};
 use crate::error::ApiError;
 
-/// Stores the current version with other limits as the next one.
+/// Creates a new version of a problem by copying the current one with different limits.
 #[utoipa::path(
     patch, path = "/v1/admin/problems/{problem_id}", tag = "operators",
-    params(("problem_id" = String, Path, description = "The id that submissions name")),
+    params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
     request_body(content = SetLimits),
     responses(
-        (status = 200, description = "The current version has this content", body = UploadedProblem),
-        (status = 201, description = "A new version is current", body = UploadedProblem),
-        (status = 404, description = "There is no such problem"),
-        (status = 409, description = "The problem has changed meanwhile"),
+        (status = 200, description = "The current version already has this content", body = UploadedProblem),
+        (status = 201, description = "A new version was created and is now the current one", body = UploadedProblem),
+        (status = 404, description = "The problem doesn't exist"),
+        (status = 409, description = "The problem has changed in the meantime"),
     ),
 )]
 pub async fn set_limits(call: Call<Operate>, id: web::Path<String>, body: web::Payload) -> Reply {
@@ -25,19 +25,19 @@ pub async fn set_limits(call: Call<Operate>, id: web::Path<String>, body: web::P
     Ok(stored(&manage::set_limits(call.session(), &id, input).await?))
 }
 
-/// Stores a copy of an earlier version as the next one.
+/// Creates a new version of a problem by copying an earlier one.
 #[utoipa::path(
     post, path = "/v1/admin/problems/{problem_id}/versions/{number}:restore", tag = "operators",
     params(
-        ("problem_id" = String, Path, description = "The id that submissions name"),
+        ("problem_id" = String, Path, description = "The problem's ID, as used in submissions"),
         ("number" = i32, Path, description = "The number of the earlier version"),
     ),
     responses(
-        (status = 200, description = "The current version has this content", body = UploadedProblem),
-        (status = 201, description = "A new version is current", body = UploadedProblem),
-        (status = 404, description = "There is no such problem or version"),
-        (status = 409, description = "The problem has changed meanwhile"),
-        (status = 422, description = "The judge cannot judge that version"),
+        (status = 200, description = "The current version already has this content", body = UploadedProblem),
+        (status = 201, description = "A new version was created and is now the current one", body = UploadedProblem),
+        (status = 404, description = "The problem or version doesn't exist"),
+        (status = 409, description = "The problem has changed in the meantime"),
+        (status = 422, description = "The judge doesn't support that version"),
     ),
 )]
 pub async fn restore(call: Call<Operate>, path: web::Path<(String, String)>) -> Reply {
@@ -46,14 +46,14 @@ pub async fn restore(call: Call<Operate>, path: web::Path<(String, String)>) -> 
     Ok(stored(&manage::restore(call.session(), &id, number).await?))
 }
 
-/// Deletes all versions of a problem. Its submissions keep their verdicts and scores, but cannot be rejudged.
+/// Deletes all versions of a problem. Its submissions keep their verdicts and scores, but they can't be rejudged.
 #[utoipa::path(
     delete, path = "/v1/admin/problems/{problem_id}", tag = "operators",
-    params(("problem_id" = String, Path, description = "The id that submissions name")),
+    params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
     responses(
-        (status = 200, description = "The problem is deleted", body = DeletedProblem),
-        (status = 404, description = "There is no such problem"),
-        (status = 409, description = "Submissions are open or parked, or a rejudge batch is unfinished"),
+        (status = 200, description = "The problem was deleted", body = DeletedProblem),
+        (status = 404, description = "The problem doesn't exist"),
+        (status = 409, description = "The problem has open or parked submissions, or an unfinished rejudge batch"),
     ),
 )]
 pub async fn delete(call: Call<Operate>, id: web::Path<String>) -> Reply {

@@ -18,16 +18,16 @@ use crate::query::QueryString;
 /// Bytes of a download that are read at once.
 const PART_BYTES: u64 = 256 << 10;
 
-/// Reads the input and the answer of one case.
+/// Returns the input and expected output of one test case.
 #[utoipa::path(
     get, path = "/v1/admin/problems/{problem_id}/cases/{number}", tag = "operators",
     params(
-        ("problem_id" = String, Path, description = "The id that submissions name"),
-        ("number" = usize, Path, description = "The place of the case in the problem's `cases`, from 1"),
+        ("problem_id" = String, Path, description = "The problem's ID, as used in submissions"),
+        ("number" = usize, Path, description = "The case's position in the problem's `cases`, starting at 1"),
     ),
     responses(
         (status = 200, description = "The case", body = ProblemCase),
-        (status = 404, description = "There is no such problem, version or case"),
+        (status = 404, description = "The problem, version or case doesn't exist"),
     ),
 )]
 pub async fn case(call: Call<Operate>, path: web::Path<(String, String)>, query: QueryString<VersionQuery>) -> Reply {
@@ -38,15 +38,15 @@ pub async fn case(call: Call<Operate>, path: web::Path<(String, String)>, query:
     Ok(HttpResponse::Ok().json(cases::read(session, &version, number).await?))
 }
 
-/// Downloads a version as a zip. Uploading that without options gives the same problem.
+/// Downloads a version of a problem as a zip. If you upload this zip without any options, you get the same problem.
 #[utoipa::path(
     get, path = "/v1/admin/problems/{problem_id}/zip", tag = "operators",
-    params(("problem_id" = String, Path, description = "The id that submissions name")),
+    params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
     responses(
         (status = 200, description = "The zip", body = inline(ProblemZip), content_type = "application/octet-stream"),
-        (status = 404, description = "There is no such problem or version"),
-        (status = 409, description = "This replica cannot write temporary files"),
-        (status = 503, description = "PostgreSQL can't be used, or too many uploads and downloads are in progress"),
+        (status = 404, description = "The problem or version doesn't exist"),
+        (status = 409, description = "This replica can't write temporary files"),
+        (status = 503, description = "PostgreSQL is unavailable, or too many uploads and downloads are in progress"),
     ),
 )]
 pub async fn zip(call: Call<Operate>, id: web::Path<String>, query: QueryString<VersionQuery>) -> Reply {

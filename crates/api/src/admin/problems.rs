@@ -14,7 +14,7 @@ use crate::limits::bodies::discard;
 use crate::query::{QueryString, query};
 use crate::{Api, spooled_body};
 
-/// A zip of an ICPC, Polygon, Hydro, CMS or IOI package, or of pairs such as `1.in` and `1.out`.
+/// A zip that contains an ICPC, Polygon, Hydro, CMS or IOI package, or pairs of files such as `1.in` and `1.out`.
 #[derive(ToSchema)]
 #[schema(value_type = String, format = Binary)]
 #[expect(dead_code, reason = "describes a body that is read as a stream")]
@@ -23,17 +23,17 @@ pub(super) struct ProblemZip(Vec<u8>);
 query! {
     /// Which problems.
     pub struct ProblemsQuery {
-        /// Words that must all occur in the id or the name
+        /// Words that must all appear in the problem's ID or name
         q: Option<String> = text(),
-        /// `next` of the previous page
+        /// The `next` value from the previous page
         after: Option<String> = id(),
-        /// The page size, from 1 to 200; default 50
+        /// The page size, from 1 to 200. The default is 50
         #[param(value_type = Option<i64>)]
         limit: i64 = page_size(),
     }
 }
 
-/// Lists the problems with their current versions, by id.
+/// Lists the problems with their current versions, sorted by ID.
 #[utoipa::path(
     get, path = "/v1/admin/problems", tag = "operators",
     responses((status = 200, description = "A page of problems", body = ProblemList)),
@@ -51,18 +51,19 @@ pub async fn find(api: &Api, caller: &Caller, query: ProblemsQuery) -> Result<Pr
 query! {
     /// Which version of a problem.
     pub struct VersionQuery {
-        /// The version's number; default: the current one
+        /// The version number. The default is the current version
         version: Option<i32> = integer(),
     }
 }
 
-/// Shows a problem: one version with its cases, the other versions, and how many verdicts come from older ones.
+/// Returns one version of a problem with its cases. The response also lists the other versions and says how many
+/// verdicts came from older ones.
 #[utoipa::path(
     get, path = "/v1/admin/problems/{problem_id}", tag = "operators",
-    params(("problem_id" = String, Path, description = "The id that submissions name")),
+    params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
     responses(
         (status = 200, description = "The problem", body = ProblemReport),
-        (status = 404, description = "There is no such problem or version"),
+        (status = 404, description = "The problem or version doesn't exist"),
     ),
 )]
 pub async fn read(call: Call<ReadStatus>, id: web::Path<String>, query: QueryString<VersionQuery>) -> Reply {
@@ -99,29 +100,31 @@ query! {
 query! {
     /// The parameters of an upload that say nothing about the problem.
     pub struct UploadMode {
-        /// Take the options that are not given from the current version.
+        /// Use the current version's values for any options that you leave out.
         keep_options: Option<bool> = boolean(),
-        /// Only report the warnings and changes.
+        /// Report the warnings and changes without storing anything.
         dry_run: Option<bool> = boolean(),
     }
 }
 
-/// Uploads a problem as its next version. The same content and options again change nothing, so the request may be repeated.
+/// Uploads a new version of a problem. Uploading the same content with the same options doesn't change anything, so
+/// it's safe to retry the request.
 #[utoipa::path(
     put, path = "/v1/admin/problems/{problem_id}", tag = "operators",
-    params(("problem_id" = String, Path, description = "The id that submissions name")),
+    params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
     request_body(content = inline(ProblemZip), content_type = "application/octet-stream"),
     responses(
-        (status = 200, description = "A dry run, or the current version has this content", body = UploadedProblem),
-        (status = 201, description = "A new version is current", body = UploadedProblem),
-        (status = 408, description = "The body paused for too long"),
-        (status = 409, description = "The replica cannot write temporary files"),
-        (status = 413, description = "The zip is larger than JUDGE_RELAY_UPLOAD_BYTES"),
-        (status = 415, description = "The body has a Content-Encoding"),
-        (status = 422, description = "The files or the options are refused"),
+        (status = 200,
+         description = "This was a dry run, or the current version already has this content", body = UploadedProblem),
+        (status = 201, description = "A new version was created and is now the current one", body = UploadedProblem),
+        (status = 408, description = "The request body stalled for too long"),
+        (status = 409, description = "The replica can't write temporary files"),
+        (status = 413, description = "The zip is larger than `JUDGE_RELAY_UPLOAD_BYTES`"),
+        (status = 415, description = "The request has a `Content-Encoding` header"),
+        (status = 422, description = "The files or the options were rejected"),
         (status = 503,
-            description = "PostgreSQL can't be used, or too many uploads are in progress; send it again after \
-                Retry-After"),
+            description = "PostgreSQL is unavailable, or too many uploads are in progress. Retry after the \
+                `Retry-After` delay"),
     ),
 )]
 pub async fn upload(

@@ -16,38 +16,38 @@ use crate::paging::{Paged, Paging, page};
 use crate::query::{QueryString, query};
 
 page! {
-    /// A page of rows in quarantine.
+    /// A page of quarantined rows.
     pub struct QuarantineList {
         /// The rows, newest first.
         items: Vec<Quarantined>,
     }
 }
 
-/// A row in quarantine with its payload.
+/// A quarantined row with its payload.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct WholeRow {
     /// The row.
     #[serde(flatten)]
     pub row: Quarantined,
-    /// Its payload as it is; null for viewers.
+    /// The payload, exactly as it's stored. Null for viewers.
     #[schema(value_type = Value)]
     pub payload: Box<RawValue>,
-    /// Is there a payload that the role may not see?
+    /// Whether there's a payload that your role isn't allowed to see.
     pub payload_redacted: bool,
 }
 
 query! {
     /// Which rows.
     pub struct QuarantineQuery {
-        /// Of submissions for this problem
+        /// Only those that belong to submissions for this problem
         problem_id: Option<String> = id(),
     }
 }
 
-/// Lists outbox rows in quarantine, newest first, with what they block.
+/// Lists the quarantined outbox rows, newest first, and shows what each one is blocking.
 #[utoipa::path(
     get, path = "/v1/admin/quarantine", tag = "operators",
-    responses((status = 200, description = "A page", body = QuarantineList)),
+    responses((status = 200, description = "One page of the list", body = QuarantineList)),
 )]
 pub async fn list(call: Call<ReadStatus>, query: QueryString<(QuarantineQuery, Paging)>) -> Reply {
     let (QuarantineQuery { problem_id }, Paging { after, limit }) = query.read()?;
@@ -56,13 +56,13 @@ pub async fn list(call: Call<ReadStatus>, query: QueryString<(QuarantineQuery, P
     Ok(HttpResponse::Ok().json(QuarantineList::from(page)))
 }
 
-/// Reads a quarantined row with its payload. Viewers do not see the payload.
+/// Returns a quarantined row with its payload. Viewers can't see the payload.
 #[utoipa::path(
     get, path = "/v1/admin/quarantine/{id}", tag = "operators",
-    params(("id" = Uuid, Path, description = "The row's event id")),
+    params(("id" = Uuid, Path, description = "The row's event ID")),
     responses(
         (status = 200, description = "The row", body = WholeRow),
-        (status = 404, description = "The tenant has no such row in quarantine"),
+        (status = 404, description = "The tenant doesn't have a quarantined row with this ID"),
     ),
 )]
 pub async fn read(call: Call<ReadStatus>, id: web::Path<String>) -> Reply {
@@ -78,17 +78,17 @@ pub async fn whole(api: &Api, caller: &Caller, id: &str) -> Result<WholeRow, Api
     Ok(WholeRow { row: caller.view(row), payload, payload_redacted })
 }
 
-/// Replaces the payload of a quarantined row, after checking it against the row's columns. The row is due again in its
-/// original order; the old payload is kept.
+/// Replaces the payload of a quarantined row after checking the new one against the row's columns. The row is then
+/// requeued in its original order, and the old payload is kept.
 #[utoipa::path(
     post, path = "/v1/admin/quarantine/{id}:repair", tag = "operators",
-    params(("id" = Uuid, Path, description = "The row's event id")),
+    params(("id" = Uuid, Path, description = "The row's event ID")),
     request_body(content = RepairRow),
     responses(
-        (status = 200, description = "It is due again", body = RepairAnswer),
-        (status = 404, description = "The tenant has no such row"),
-        (status = 409, description = "It is not in quarantine"),
-        (status = 422, description = "The body or the payload is invalid; all problems are listed"),
+        (status = 200, description = "The row was requeued", body = RepairAnswer),
+        (status = 404, description = "The row doesn't exist in this tenant"),
+        (status = 409, description = "The row isn't quarantined"),
+        (status = 422, description = "The body or the payload is invalid. The response lists every error"),
     ),
 )]
 pub async fn repair(call: Call<Operate>, id: web::Path<String>, body: web::Payload) -> Reply {
@@ -98,7 +98,7 @@ pub async fn repair(call: Call<Operate>, id: web::Path<String>, body: web::Paylo
     Ok(HttpResponse::Ok().json(repaired))
 }
 
-/// Skips quarantined rows, which unblocks later events of their submissions. Consumers never see a skipped event.
+/// Skips quarantined rows, which unblocks later events for the same submissions. Consumers never see a skipped event.
 #[utoipa::path(
     post, path = "/v1/admin/quarantine:skip", tag = "operators",
     request_body(content = SkipRows),

@@ -9,14 +9,14 @@ use utoipa::ToSchema;
 
 use crate::call::{Call, Operate, ReadStatus, Reply};
 
-/// All readers of a tenant.
+/// All of a tenant's readers.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct ReaderList {
-    /// By name.
+    /// The items, sorted by name.
     pub items: Vec<ConsumerLag>,
 }
 
-/// Lists the named readers of the feed, with their lag.
+/// Lists the feed's named readers and how far behind each one is.
 #[utoipa::path(
     get, path = "/v1/admin/readers", tag = "operators",
     responses((status = 200, description = "The readers", body = ReaderList)),
@@ -26,13 +26,13 @@ pub async fn list(call: Call<ReadStatus>) -> Reply {
     Ok(HttpResponse::Ok().json(ReaderList { items }))
 }
 
-/// Forgets a reader that is no longer used, which ends its alerts. Its cursor stays valid.
+/// Forgets a reader that you no longer use, which clears its alerts. Its cursor stays valid.
 #[utoipa::path(
     delete, path = "/v1/admin/readers/{name}", tag = "operators",
     params(("name" = String, Path, description = "The reader's name")),
     responses(
-        (status = 204, description = "Forgotten"),
-        (status = 404, description = "The tenant has no such reader"),
+        (status = 204, description = "The reader was forgotten"),
+        (status = 404, description = "The reader doesn't exist in this tenant"),
     ),
 )]
 pub async fn forget(call: Call<Operate>, name: web::Path<String>) -> Reply {

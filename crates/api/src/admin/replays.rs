@@ -13,39 +13,41 @@ use crate::idempotency::{created, optional_key};
 use crate::paging::{Paged, Paging, page};
 use crate::query::QueryString;
 
-/// What would be sent.
+/// A preview of what would be sent.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ReplayPreview {
-    /// Always true: nothing was changed.
+    /// Always true, because nothing was changed.
     pub dry_run: bool,
-    /// The numbers.
+    /// The counts.
     #[serde(flatten)]
     pub counts: Preview,
 }
 
 page! {
-    /// Replays of a tenant.
+    /// A tenant's replays.
     pub struct ReplayList {
         /// The replays, newest first.
         items: Vec<Replay>,
     }
 }
 
-/// Sends published events to consumers again, with their original ids and a higher `replay`. With `dry_run` it only counts them.
+/// Resends published events to consumers, with their original IDs and a higher `replay` number. With `dry_run`, it only
+/// counts them.
 #[utoipa::path(
     post, path = "/v1/admin/event-replays", tag = "operators",
     params(
         ("Idempotency-Key" = Option<String>, Header,
-            description = "1 to 255 visible ASCII characters; the same key with the same body is the same replay"),
+            description = "1 to 255 visible ASCII characters. If you resend the same key and body, you get the \
+                original replay"),
     ),
     request_body(content = CreateReplay),
     responses(
-        (status = 200, description = "A dry run: what would be sent", body = ReplayPreview),
-        (status = 201, description = "The replay is committed and starts running", body = Replay, headers(
+        (status = 200, description = "For a dry run, a preview of what would be sent", body = ReplayPreview),
+        (status = 201, description = "The replay is committed and will start running", body = Replay, headers(
             ("Location" = String, description = "The URL of the new resource"),
-            ("Idempotency-Replayed" = bool, description = "Present when an earlier request created it"),
+            ("Idempotency-Replayed" = bool, description = "Present if an earlier request created the resource"),
         )),
-        (status = 409, description = "The key belongs to another replay"),
+        (status = 409, description = "The key was already used for a different replay"),
     ),
 )]
 pub async fn make(call: Call<Operate>, body: web::Payload) -> Reply {
@@ -57,10 +59,10 @@ pub async fn make(call: Call<Operate>, body: web::Payload) -> Reply {
     })
 }
 
-/// Lists the replays of the tenant, newest first.
+/// Lists the tenant's replays, newest first.
 #[utoipa::path(
     get, path = "/v1/admin/event-replays", tag = "operators",
-    responses((status = 200, description = "A page", body = ReplayList)),
+    responses((status = 200, description = "One page of the list", body = ReplayList)),
 )]
 pub async fn list(call: Call<ReadStatus>, query: QueryString<Paging>) -> Reply {
     let Paging { after, limit } = query.read()?;
@@ -69,13 +71,13 @@ pub async fn list(call: Call<ReadStatus>, query: QueryString<Paging>) -> Reply {
     Ok(HttpResponse::Ok().json(ReplayList::from(page)))
 }
 
-/// Reads a replay and its progress.
+/// Returns a replay and its progress.
 #[utoipa::path(
     get, path = "/v1/admin/event-replays/{id}", tag = "operators",
-    params(("id" = uuid::Uuid, Path, description = "The replay's id")),
+    params(("id" = uuid::Uuid, Path, description = "The replay's ID")),
     responses(
         (status = 200, description = "The replay", body = Replay),
-        (status = 404, description = "The tenant has no such replay"),
+        (status = 404, description = "The replay doesn't exist in this tenant"),
     ),
 )]
 pub async fn read(call: Call<ReadStatus>, id: web::Path<String>) -> Reply {
@@ -85,11 +87,11 @@ pub async fn read(call: Call<ReadStatus>, id: web::Path<String>) -> Reply {
 /// Cancels a replay. Events that are already due are still sent.
 #[utoipa::path(
     post, path = "/v1/admin/event-replays/{id}:cancel", tag = "operators",
-    params(("id" = uuid::Uuid, Path, description = "The replay's id")),
+    params(("id" = uuid::Uuid, Path, description = "The replay's ID")),
     responses(
-        (status = 200, description = "The replay as it is now", body = Replay),
-        (status = 404, description = "The tenant has no such replay"),
-        (status = 409, description = "It is not running"),
+        (status = 200, description = "The updated replay", body = Replay),
+        (status = 404, description = "The replay doesn't exist in this tenant"),
+        (status = 409, description = "The replay isn't running"),
     ),
 )]
 pub async fn cancel(call: Call<Operate>, id: web::Path<String>) -> Reply {

@@ -15,7 +15,7 @@ use crate::query::{QueryString, query};
 page! {
     /// A page of differences.
     pub struct DifferenceList {
-        /// Submissions whose verdict changes, by their ids.
+        /// The submissions whose verdict changes, sorted by ID.
         items: Vec<Difference>,
     }
 }
@@ -31,13 +31,14 @@ query! {
     }
 }
 
-/// Lists the submissions whose verdict a batch changed, or a comparison would change or found to be unstable.
+/// Lists the submissions whose verdict a batch changed. For a comparison, it lists the ones whose verdict would change
+/// or turned out to be unstable.
 #[utoipa::path(
     get, path = "/v1/admin/rejudge-batches/{id}/differences", tag = "operators",
-    params(("id" = Uuid, Path, description = "The batch's id")),
+    params(("id" = Uuid, Path, description = "The batch's ID")),
     responses(
-        (status = 200, description = "A page", body = DifferenceList),
-        (status = 404, description = "The tenant has no such batch"),
+        (status = 200, description = "One page of the list", body = DifferenceList),
+        (status = 404, description = "The batch doesn't exist in this tenant"),
     ),
 )]
 pub async fn differences(
@@ -55,7 +56,8 @@ pub async fn differences(
 query! {
     /// Which items, by their state.
     pub struct StateQuery {
-        /// A state that the batch's `items` counts, `unfinished` for waiting and begun, or `all` (the default)
+        /// One of the states in the batch's `items`, `unfinished` for both `waiting` and `begun`, or `all` (the
+        /// default)
         state: Option<String> = word(&state_filters()),
     }
 }
@@ -67,18 +69,18 @@ page! {
     /// A page of a batch's submissions.
     #[schema(as = RejudgeItemList)]
     pub struct ItemList {
-        /// The submissions, by their ids.
+        /// The submissions, sorted by ID.
         items: Vec<Item>,
     }
 }
 
-/// Lists the submissions of a batch, also those that are unfinished or keep their verdict.
+/// Lists the submissions in a batch, including the ones that are unfinished or keep their verdict.
 #[utoipa::path(
     get, path = "/v1/admin/rejudge-batches/{id}/items", tag = "operators",
-    params(("id" = Uuid, Path, description = "The batch's id")),
+    params(("id" = Uuid, Path, description = "The batch's ID")),
     responses(
-        (status = 200, description = "A page", body = ItemList),
-        (status = 404, description = "The tenant has no such batch"),
+        (status = 200, description = "One page of the list", body = ItemList),
+        (status = 404, description = "The batch doesn't exist in this tenant"),
     ),
 )]
 pub async fn list_items(call: Call<ReadStatus>, id: web::Path<String>, query: QueryString<ItemsQuery>) -> Reply {
@@ -90,15 +92,17 @@ pub async fn list_items(call: Call<ReadStatus>, id: web::Path<String>, query: Qu
     Ok(HttpResponse::Ok().json(ItemList::from(page)))
 }
 
-/// Cancels unfinished items of a comparison. Their submissions keep their verdict, and the batch goes on without them.
+/// Cancels unfinished items in a comparison. Their submissions keep their verdicts, and the batch continues without
+/// them.
 #[utoipa::path(
     post, path = "/v1/admin/rejudge-batches/{id}/items:cancel", tag = "operators",
-    params(("id" = Uuid, Path, description = "The batch's id")),
+    params(("id" = Uuid, Path, description = "The batch's ID")),
     request_body(content = CancelItems),
     responses(
-        (status = 200, description = "The batch as it is now", body = BatchAnswer),
-        (status = 404, description = "The tenant has no such batch"),
-        (status = 409, description = "It is not a comparison, or none of the submissions is unfinished in it"),
+        (status = 200, description = "The updated batch", body = BatchAnswer),
+        (status = 404, description = "The batch doesn't exist in this tenant"),
+        (status = 409,
+         description = "The batch isn't a comparison, or none of these submissions is an unfinished item in it"),
     ),
 )]
 pub async fn cancel_items(call: Call<Operate>, id: web::Path<String>, body: web::Payload) -> Reply {
@@ -107,18 +111,19 @@ pub async fn cancel_items(call: Call<Operate>, id: web::Path<String>, body: web:
     Ok(HttpResponse::Ok().json(BatchAnswer::from(batches::cancel_items(call.session(), id, input).await?)))
 }
 
-/// Applies the verdicts of a comparison, each as a new generation. Submissions that were rejudged or
-/// cancelled meanwhile are left out, and `arrived` reports those that are newer than the batch. To discard the verdicts, cancel the batch.
+/// Applies the verdicts of a comparison, each as a new generation. Submissions that were rejudged or canceled in the
+/// meantime are left out, and `arrived` reports any that are newer than the batch. To discard the verdicts instead,
+/// cancel the batch.
 #[utoipa::path(
     post, path = "/v1/admin/rejudge-batches/{id}:apply", tag = "operators",
-    params(("id" = Uuid, Path, description = "The batch's id")),
+    params(("id" = Uuid, Path, description = "The batch's ID")),
     request_body(content = Option<ApplyBatch>),
     responses(
         (status = 200, description = "The verdicts are being applied", body = BatchAnswer),
-        (status = 404, description = "The tenant has no such batch"),
+        (status = 404, description = "The batch doesn't exist in this tenant"),
         (status = 409,
-            description = "It is not a comparison, or some of its items are not rejudged yet and \
-                `leave_out_unfinished` is not set"),
+            description = "The batch isn't a comparison, or some of its items haven't been rejudged yet and you didn't \
+                set `leave_out_unfinished`"),
     ),
 )]
 pub async fn apply(call: Call<Operate>, id: web::Path<String>, body: web::Payload) -> Reply {

@@ -13,7 +13,7 @@ use crate::error::ApiError;
 use crate::query::{QueryString, query};
 use crate::results::ResultsQuery;
 
-/// A zip with a folder for each problem, in it one for each user, and the list `submissions.csv`.
+/// A zip that contains a folder for each problem, with a subfolder for each user, and a list named `submissions.csv`.
 #[derive(ToSchema)]
 #[schema(value_type = String, format = Binary)]
 #[expect(dead_code, reason = "describes a body that is written as a stream")]
@@ -22,20 +22,21 @@ struct SourcesZip(Vec<u8>);
 query! {
     /// Which submissions of a user and problem.
     pub struct ExtentQuery {
-        /// Export every submission, not only the one that counts
+        /// Export every submission instead of just the one that counts
         #[param(value_type = Option<bool>)]
         all: bool = flag(),
     }
 }
 
-/// Downloads the sources behind a table of results as a zip. It needs a problem, a contest or a course.
+/// Downloads the source code behind a results table as a zip. You must specify a problem, a contest or a course.
 #[utoipa::path(
     get, path = "/v1/admin/sources.zip", tag = "operators",
     responses(
-        (status = 200, description = "The zip; a later failure breaks the connection", body = inline(SourcesZip),
+        (status = 200, description = "The zip. If an error occurs after the download has started, the connection is \
+            cut", body = inline(SourcesZip),
             content_type = "application/octet-stream"),
-        (status = 409, description = "There are too many submissions, or this replica cannot write temporary files"),
-        (status = 503, description = "PostgreSQL can't be used, or too many downloads or reports are in progress"),
+        (status = 409, description = "There are too many submissions, or this replica can't write temporary files"),
+        (status = 503, description = "PostgreSQL is unavailable, or too many downloads or reports are in progress"),
     ),
 )]
 pub async fn export(call: Call<Operate>, query: QueryString<(ResultsQuery, ExtentQuery)>) -> Reply {

@@ -9,14 +9,14 @@ use crate::query::{AllTenants, QueryString, query};
 query! {
     /// Which statistics.
     pub struct StatisticsQuery {
-        /// hour (by the minute), day (by ten minutes) or month (by four hours); hour if it is not given
+        /// `hour` (the default) in one-minute steps, `day` in ten-minute steps, or `month` in four-hour steps
         span: Option<String> = word(&Span::ALL.map(Span::as_str)),
-        /// Only this lane
+        /// Count only this lane
         lane: Option<String> = lane(),
     }
 }
 
-/// Reads counts and latencies of the last hour, day or month, of all lanes together or of one.
+/// Returns counts and latencies for the last hour, day or month, either for all lanes together or for a single lane.
 #[utoipa::path(
     get, path = "/v1/admin/statistics", tag = "operators",
     responses((status = 200, description = "One series for each stage", body = Statistics)),

@@ -13,23 +13,24 @@ use crate::call::{Call, ReadStatus, Reply};
 /// All streams.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct StreamList {
-    /// The lanes' streams, then the buffered results, then the events.
+    /// The lanes' streams, followed by the buffered results and then the events.
     pub items: Vec<StreamReport>,
 }
 
 /// All processes.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct InstanceList {
-    /// Live processes first.
+    /// The processes, with the live ones first.
     pub items: Vec<InstanceReport>,
 }
 
-/// Lists the streams: length, age, groups with their consumers, what is pending, and how far each group is behind.
+/// Lists the streams with their length, age, consumer groups and consumers. It also shows what's pending and how far
+/// behind each group is.
 #[utoipa::path(
     get, path = "/v1/admin/streams", tag = "operators",
     responses(
         (status = 200, description = "The streams", body = StreamList),
-        (status = 503, description = "PostgreSQL or Redis can't be used"),
+        (status = 503, description = "PostgreSQL or Redis is unavailable"),
     ),
 )]
 pub async fn list(call: Call<ReadStatus>) -> Reply {
@@ -42,7 +43,7 @@ pub async fn list(call: Call<ReadStatus>) -> Reply {
     Ok(HttpResponse::Ok().json(StreamList { items }))
 }
 
-/// Lists the live processes of the service, and those that died within the last day without shutting down.
+/// Lists the service's live processes, as well as any that died within the last day without shutting down.
 #[utoipa::path(
     get, path = "/v1/admin/instances", tag = "operators",
     responses((status = 200, description = "The processes", body = InstanceList)),

@@ -14,28 +14,30 @@ use crate::auth::{Caller, Permission};
 use crate::call::{Call, Operate, Reply};
 use crate::error::ApiError;
 
-/// Reads the request of the current generation as it is sent to the judge, without callback addresses. It holds the program.
-/// For an uploaded problem it has only the version's id, the language, the source and any further files.
+/// Returns the current generation's request as it's sent to the judge, including the program but not the callback URLs.
+/// For an uploaded problem, it contains only the version's ID, the language, the source code and any additional files.
 #[utoipa::path(
     get, path = "/v1/admin/submissions/{id}/request", tag = "operators",
-    params(("id" = Uuid, Path, description = "The submission's id")),
+    params(("id" = Uuid, Path, description = "The submission's ID")),
     responses(
-        (status = 200, description = "The request, every number as it was written", body = Object,
+        (status = 200, description = "The request, with every number exactly as it was written", body = Object,
             content_type = "application/json"),
-        (status = 404, description = "The tenant has no such submission, or it has no such text"),
+        (status = 404,
+         description = "The submission doesn't exist in this tenant, or the requested text isn't available"),
     ),
 )]
 pub async fn request(call: Call<Operate>, id: web::Path<String>) -> Reply {
     Ok(HttpResponse::Ok().insert_header(ContentType::json()).body(request_text(&call.api, &call.caller, &id).await?))
 }
 
-/// Downloads the source code of the submitted program. Its further files are only in the request.
+/// Downloads the source code of the submitted program. To get any additional files, read the submission's request.
 #[utoipa::path(
     get, path = "/v1/admin/submissions/{id}/source", tag = "operators",
-    params(("id" = Uuid, Path, description = "The submission's id")),
+    params(("id" = Uuid, Path, description = "The submission's ID")),
     responses(
         (status = 200, description = "The source code, as an attachment", body = String, content_type = "text/plain"),
-        (status = 404, description = "The tenant has no such submission, or its source is not in its request"),
+        (status = 404,
+         description = "The submission doesn't exist in this tenant, or its request doesn't contain the source code"),
     ),
 )]
 pub async fn source(call: Call<Operate>, id: web::Path<String>) -> Reply {
@@ -50,14 +52,15 @@ pub async fn source(call: Call<Operate>, id: web::Path<String>) -> Reply {
         .body(text))
 }
 
-/// Reads the judge's report behind the current verdict. It may hold what the program printed.
+/// Returns the judge's report for the current verdict. The report may contain the program's output.
 #[utoipa::path(
     get, path = "/v1/admin/submissions/{id}/report", tag = "operators",
-    params(("id" = Uuid, Path, description = "The submission's id")),
+    params(("id" = Uuid, Path, description = "The submission's ID")),
     responses(
-        (status = 200, description = "The report, every number as it was written", body = Object,
+        (status = 200, description = "The report, with every number exactly as it was written", body = Object,
             content_type = "application/json"),
-        (status = 404, description = "The tenant has no such submission, or it has no such text"),
+        (status = 404,
+         description = "The submission doesn't exist in this tenant, or the requested text isn't available"),
     ),
 )]
 pub async fn report(call: Call<Operate>, id: web::Path<String>) -> Reply {

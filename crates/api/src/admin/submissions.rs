@@ -17,51 +17,52 @@ use crate::idempotency::{REPLAYED, optional_key};
 use crate::query::{QueryString, query};
 use crate::{Api, reads};
 
-/// What a redrive did.
+/// The result of a redrive.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct RedriveAnswer {
     /// The submission.
     pub id: Uuid,
-    /// `redriven`: pending again with a fresh budget. `released`: it was not parked, but its quarantined rows are due again.
+    /// `redriven` means that the submission is pending again, with a fresh retry budget. `released` means that it
+    /// wasn't parked, but its quarantined rows were requeued.
     #[schema(example = "redriven")]
     pub outcome: String,
     /// The URL of the submission.
     pub status_url: String,
 }
 
-/// What a rejudge did.
+/// The result of a rejudge request.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct RejudgeAnswer {
     /// The submission.
     pub id: Uuid,
-    /// The new generation. The previous verdict stays until the new one arrives.
+    /// The new generation. The previous verdict stays in place until the new one arrives.
     pub generation: i32,
     /// The URL of the submission.
     pub status_url: String,
 }
 
-/// What a cancel did.
+/// The result of a cancellation.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct CancelAnswer {
     /// The submission.
     pub id: Uuid,
-    /// The generation that will not be judged.
+    /// The generation that won't be judged.
     pub cancelled_generation: i32,
-    /// `cancelled`, or `judged` if a rejudge was cancelled and the previous verdict remains.
+    /// `cancelled`, or `judged` if a rejudge was canceled and the previous verdict still stands.
     #[schema(value_type = String, example = "cancelled")]
     pub state: State,
     /// The URL of the submission.
     pub status_url: String,
 }
 
-/// Sends a parked submission again: same generation, fresh budget. Rows in quarantine are due again.
+/// Retries a parked submission in the same generation, with a fresh retry budget. Any quarantined rows are requeued.
 #[utoipa::path(
     post, path = "/v1/admin/submissions/{id}:redrive", tag = "operators",
-    params(("id" = Uuid, Path, description = "The submission's id")),
+    params(("id" = Uuid, Path, description = "The submission's ID")),
     responses(
-        (status = 200, description = "It is queued again", body = RedriveAnswer),
-        (status = 404, description = "The tenant has no such submission"),
-        (status = 409, description = "It is not parked"),
+        (status = 200, description = "The submission was requeued", body = RedriveAnswer),
+        (status = 404, description = "The submission doesn't exist in this tenant"),
+        (status = 409, description = "The submission isn't parked"),
     ),
 )]
 pub async fn redrive(call: Call<Operate>, id: web::Path<String>) -> Reply {
@@ -71,25 +72,27 @@ pub async fn redrive(call: Call<Operate>, id: web::Path<String>) -> Reply {
     Ok(HttpResponse::Ok().json(RedriveAnswer { id: id.0, outcome, status_url: reads::url_of(id) }))
 }
 
-/// Rejudges a submission in a new generation. The current verdict and the counters stay until the new verdict arrives.
+/// Rejudges a submission in a new generation. The current verdict and the counters don't change until the new verdict
+/// arrives.
 #[utoipa::path(
     post, path = "/v1/admin/submissions/{id}:rejudge", tag = "operators",
     params(
-        ("id" = Uuid, Path, description = "The submission's id"),
+        ("id" = Uuid, Path, description = "The submission's ID"),
         ("Idempotency-Key" = Option<String>, Header,
-            description = "1 to 255 visible ASCII characters; the same key with the same submission and body is the \
-                same rejudge"),
+            description = "1 to 255 visible ASCII characters. If you resend the same key and body for the same \
+                submission, you get the original rejudge"),
     ),
     request_body(content = Option<Rejudge>),
     responses(
-        (status = 202, description = "The generation is committed with its intent", body = RejudgeAnswer, headers(
-            ("Idempotency-Replayed" = bool, description = "Present when an earlier request started it"),
+        (status = 202,
+         description = "The new generation is committed and queued for judging", body = RejudgeAnswer, headers(
+            ("Idempotency-Replayed" = bool, description = "Present if an earlier request started the rejudge"),
         )),
-        (status = 404, description = "The tenant has no such submission"),
+        (status = 404, description = "The submission doesn't exist in this tenant"),
         (status = 409,
-            description = "No request is stored, a concurrent rejudge came first, or the key belongs to another \
-                rejudge"),
-        (status = 422, description = "The body or the patched request is invalid; all problems are listed"),
+            description = "The submission's request isn't stored, a concurrent rejudge came first, or the key was \
+                already used for a different rejudge"),
+        (status = 422, description = "The body or the patched request is invalid. The response lists every error"),
     ),
 )]
 pub async fn rejudge(call: Call<Operate>, id: web::Path<String>, body: web::Payload) -> Reply {
@@ -105,14 +108,15 @@ pub async fn rejudge(call: Call<Operate>, id: web::Path<String>, body: web::Payl
     Ok(response.json(RejudgeAnswer { id: id.0, generation: generation.0, status_url: reads::url_of(id) }))
 }
 
-/// Cancels a submission or its rejudge before the verdict. The counters and any previous verdict stay unchanged.
+/// Cancels a submission or its rejudge before the verdict arrives. The counters and any previous verdict stay
+/// unchanged.
 #[utoipa::path(
     post, path = "/v1/admin/submissions/{id}:cancel", tag = "operators",
-    params(("id" = Uuid, Path, description = "The submission's id")),
+    params(("id" = Uuid, Path, description = "The submission's ID")),
     responses(
-        (status = 200, description = "It will not be judged", body = CancelAnswer),
-        (status = 404, description = "The tenant has no such submission"),
-        (status = 409, description = "It is already judged or cancelled"),
+        (status = 200, description = "The submission won't be judged", body = CancelAnswer),
+        (status = 404, description = "The submission doesn't exist in this tenant"),
+        (status = 409, description = "The submission is already judged or canceled"),
     ),
 )]
 pub async fn cancel(call: Call<Operate>, id: web::Path<String>) -> Reply {
@@ -122,20 +126,22 @@ pub async fn cancel(call: Call<Operate>, id: web::Path<String>) -> Reply {
 query! {
     /// The condition of a cancel.
     pub struct CancelQuery {
-        /// Refuse if it has a verdict. Recommended: otherwise an operator's rejudge is cancelled too
+        /// Reject the request if the submission has a verdict. We recommend setting this, because otherwise you can
+        /// also cancel an operator's rejudge
         #[param(value_type = Option<bool>)]
         only_unjudged: bool = flag(),
     }
 }
 
-/// Cancels a submission of the token's tenant before its verdict.
+/// Cancels a submission in the token's tenant before its verdict arrives.
 #[utoipa::path(
     post, path = "/v1/submissions/{id}:cancel", tag = "submissions",
-    params(("id" = Uuid, Path, description = "The submission's id")),
+    params(("id" = Uuid, Path, description = "The submission's ID")),
     responses(
-        (status = 200, description = "It will not be judged", body = CancelAnswer),
-        (status = 404, description = "The tenant has no such submission"),
-        (status = 409, description = "It is already judged or cancelled, or with `only_unjudged` has a verdict"),
+        (status = 200, description = "The submission won't be judged", body = CancelAnswer),
+        (status = 404, description = "The submission doesn't exist in this tenant"),
+        (status = 409,
+         description = "The submission is already judged or canceled, or you set `only_unjudged` and it has a verdict"),
     ),
 )]
 pub async fn cancel_own(call: Call<Submit>, id: web::Path<String>, query: QueryString<CancelQuery>) -> Reply {

@@ -10,17 +10,19 @@ use super::problems::stored;
 use crate::call::{Call, Operate, Reply};
 use crate::error::ApiError;
 
-/// Begins to judge the solutions that came with a problem's current version, or only to compile its checker.
+/// Starts a verification, which either judges the solutions that came with a problem's current version or just compiles
+/// its checker.
 #[utoipa::path(
     post, path = "/v1/admin/problems/{problem_id}/verifications", tag = "operators",
-    params(("problem_id" = String, Path, description = "The id that submissions name")),
+    params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
     request_body(content = Option<StartVerification>),
     responses(
-        (status = 202, description = "It has begun; read it until it is `finished`", body = Verification, headers(
+        (status = 202,
+         description = "The verification has started. Poll it until `finished` is true", body = Verification, headers(
             ("Location" = String, description = "The URL of the verification"),
         )),
-        (status = 404, description = "There is no such problem or lane"),
-        (status = 409, description = "Five verifications of this version are unfinished"),
+        (status = 404, description = "The problem or lane doesn't exist"),
+        (status = 409, description = "This version already has five unfinished verifications"),
     ),
 )]
 pub async fn start_verification(call: Call<Operate>, problem_id: web::Path<String>, body: web::Payload) -> Reply {
@@ -30,41 +32,42 @@ pub async fn start_verification(call: Call<Operate>, problem_id: web::Path<Strin
     Ok(HttpResponse::Accepted().insert_header((LOCATION, location)).json(verification))
 }
 
-/// Reads the progress or the result of a verification.
+/// Returns the progress or the result of a verification.
 #[utoipa::path(
     get, path = "/v1/admin/verifications/{id}", tag = "operators",
-    params(("id" = Uuid, Path, description = "The verification's id")),
+    params(("id" = Uuid, Path, description = "The verification's ID")),
     responses(
         (status = 200, description = "The verification", body = Verification),
-        (status = 404, description = "There is no such verification"),
+        (status = 404, description = "The verification doesn't exist"),
     ),
 )]
 pub async fn read_verification(call: Call<Operate>, id: web::Path<String>) -> Reply {
     Ok(HttpResponse::Ok().json(verify::read(call.session(), parsed(&id)?).await?))
 }
 
-/// Stops a verification, and frees its slots. One that has finished stays as it is.
+/// Stops a verification and frees its slots. If it has already finished, nothing changes.
 #[utoipa::path(
     post, path = "/v1/admin/verifications/{id}:stop", tag = "operators",
-    params(("id" = Uuid, Path, description = "The verification's id")),
+    params(("id" = Uuid, Path, description = "The verification's ID")),
     responses(
-        (status = 200, description = "The verification, which has finished", body = Verification),
-        (status = 404, description = "There is no such verification"),
+        (status = 200, description = "The finished verification", body = Verification),
+        (status = 404, description = "The verification doesn't exist"),
     ),
 )]
 pub async fn stop_verification(call: Call<Operate>, id: web::Path<String>) -> Reply {
     Ok(HttpResponse::Ok().json(verify::stop(call.session(), parsed(&id)?).await?))
 }
 
-/// Stores the verified version with the derived time limit as the next one.
+/// Creates a new version of the problem by copying the verified one with the derived time limit.
 #[utoipa::path(
     post, path = "/v1/admin/verifications/{id}:store-time-limit", tag = "operators",
-    params(("id" = Uuid, Path, description = "The verification's id")),
+    params(("id" = Uuid, Path, description = "The verification's ID")),
     responses(
-        (status = 200, description = "The current version has this content", body = UploadedProblem),
-        (status = 201, description = "A new version is current", body = UploadedProblem),
-        (status = 404, description = "There is no such verification"),
-        (status = 409, description = "No limit was derived, or the problem has changed since"),
+        (status = 200, description = "The current version already has this content", body = UploadedProblem),
+        (status = 201, description = "A new version was created and is now the current one", body = UploadedProblem),
+        (status = 404, description = "The verification doesn't exist"),
+        (status = 409,
+         description = "The verification didn't derive a time limit, or the problem has changed since then"),
     ),
 )]
 pub async fn store_time_limit(call: Call<Operate>, id: web::Path<String>) -> Reply {

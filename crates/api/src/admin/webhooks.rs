@@ -17,28 +17,29 @@ use crate::error::ApiError;
 use crate::paging::{Paged, Paging, next_cursor, page};
 use crate::query::{QueryString, query};
 
-/// The endpoints of a tenant.
+/// A tenant's webhook endpoints.
 #[derive(Serialize, ToSchema)]
 pub struct WebhookList {
-    /// By name.
+    /// The items, sorted by name.
     items: Vec<WebhookEndpoint>,
 }
 
 page! {
     /// A page of deliveries.
     pub struct WebhookDeliveryList {
-        /// The newest first.
+        /// The deliveries, newest first.
         items: Vec<WebhookDelivery>,
     }
 }
 
-/// Creates an endpoint. It gets the events that are logged from now on.
+/// Creates a webhook endpoint. It receives the events that are logged from now on.
 #[utoipa::path(
     post, path = "/v1/admin/webhooks", tag = "webhooks",
     request_body(content = NewWebhook),
     responses(
-        (status = 201, description = "The endpoint with its secret, which is not shown again", body = WebhookEndpoint),
-        (status = 409, description = "The name is taken, or the tenant has 20 endpoints"),
+        (status = 201,
+         description = "The endpoint with its secret, which won't be shown again", body = WebhookEndpoint),
+        (status = 409, description = "The name is taken, or the tenant already has 20 endpoints"),
     ),
 )]
 pub async fn create(call: Call<ManageTokens>, body: web::Payload) -> Reply {
@@ -58,27 +59,28 @@ pub async fn list(call: Call<ManageTokens>) -> Reply {
     Ok(HttpResponse::Ok().json(WebhookList { items }))
 }
 
-/// Reads an endpoint with its state and lag.
+/// Returns an endpoint with its state and lag.
 #[utoipa::path(
     get, path = "/v1/admin/webhooks/{name}", tag = "webhooks",
     params(("name" = String, Path, description = "The endpoint's name")),
     responses(
         (status = 200, description = "The endpoint", body = WebhookEndpoint),
-        (status = 404, description = "The tenant has no such endpoint"),
+        (status = 404, description = "The endpoint doesn't exist in this tenant"),
     ),
 )]
 pub async fn read(call: Call<ManageTokens>, name: web::Path<String>) -> Reply {
     Ok(HttpResponse::Ok().json(call.caller.view(webhooks::find(call.session(), &name).await?)))
 }
 
-/// Changes an endpoint. New event types apply to new events; the other settings also apply to pending deliveries.
+/// Changes an endpoint. Changing the event types only affects new events, but the other settings also apply to pending
+/// deliveries.
 #[utoipa::path(
     patch, path = "/v1/admin/webhooks/{name}", tag = "webhooks",
     params(("name" = String, Path, description = "The endpoint's name")),
     request_body(content = WebhookSettings),
     responses(
         (status = 200, description = "The endpoint", body = WebhookEndpoint),
-        (status = 404, description = "The tenant has no such endpoint"),
+        (status = 404, description = "The endpoint doesn't exist in this tenant"),
     ),
 )]
 pub async fn update(call: Call<ManageTokens>, name: web::Path<String>, body: web::Payload) -> Reply {
@@ -88,13 +90,13 @@ pub async fn update(call: Call<ManageTokens>, name: web::Path<String>, body: web
     ))
 }
 
-/// Deletes an endpoint with its deliveries.
+/// Deletes an endpoint and its deliveries.
 #[utoipa::path(
     delete, path = "/v1/admin/webhooks/{name}", tag = "webhooks",
     params(("name" = String, Path, description = "The endpoint's name")),
     responses(
-        (status = 204, description = "It is deleted"),
-        (status = 404, description = "The tenant has no such endpoint"),
+        (status = 204, description = "The endpoint was deleted"),
+        (status = 404, description = "The endpoint doesn't exist in this tenant"),
     ),
 )]
 pub async fn delete(call: Call<ManageTokens>, name: web::Path<String>) -> Reply {
@@ -102,55 +104,56 @@ pub async fn delete(call: Call<ManageTokens>, name: web::Path<String>) -> Reply 
     Ok(HttpResponse::NoContent().finish())
 }
 
-/// Enables an endpoint, and ends any wait for a retry. It continues with its oldest pending delivery.
+/// Enables an endpoint and ends any retry delay. Sending resumes with the oldest pending delivery.
 #[utoipa::path(
     post, path = "/v1/admin/webhooks/{name}:enable", tag = "webhooks",
     params(("name" = String, Path, description = "The endpoint's name")),
     responses(
         (status = 200, description = "The endpoint", body = WebhookEndpoint),
-        (status = 404, description = "The tenant has no such endpoint"),
+        (status = 404, description = "The endpoint doesn't exist in this tenant"),
     ),
 )]
 pub async fn enable(call: Call<ManageTokens>, name: web::Path<String>) -> Reply {
     Ok(HttpResponse::Ok().json(call.caller.view(webhooks::enable(call.session(), &name).await?)))
 }
 
-/// Stops sending to an endpoint. Its events wait until retention deletes them.
+/// Stops sending events to an endpoint. Its events wait until retention deletes them.
 #[utoipa::path(
     post, path = "/v1/admin/webhooks/{name}:disable", tag = "webhooks",
     params(("name" = String, Path, description = "The endpoint's name")),
     responses(
         (status = 200, description = "The endpoint", body = WebhookEndpoint),
-        (status = 404, description = "The tenant has no such endpoint"),
+        (status = 404, description = "The endpoint doesn't exist in this tenant"),
     ),
 )]
 pub async fn disable(call: Call<ManageTokens>, name: web::Path<String>) -> Reply {
     Ok(HttpResponse::Ok().json(call.caller.view(webhooks::disable(call.session(), &name).await?)))
 }
 
-/// Sends one `WebhookTest` event, also to a disabled endpoint. It is not retried.
+/// Sends one `WebhookTest` event, even if the endpoint is disabled. The event isn't retried.
 #[utoipa::path(
     post, path = "/v1/admin/webhooks/{name}:test", tag = "webhooks",
     params(("name" = String, Path, description = "The endpoint's name")),
     responses(
-        (status = 202, description = "The endpoint; read it again for `test_result`", body = WebhookEndpoint),
-        (status = 404, description = "The tenant has no such endpoint"),
+        (status = 202,
+         description = "The endpoint. To see the `test_result`, read the endpoint again", body = WebhookEndpoint),
+        (status = 404, description = "The endpoint doesn't exist in this tenant"),
     ),
 )]
 pub async fn send_test(call: Call<ManageTokens>, name: web::Path<String>) -> Reply {
     Ok(HttpResponse::Accepted().json(call.caller.view(webhooks::send_test(call.session(), &name).await?)))
 }
 
-/// Adds a secret. Until the older ones expire, each request has a signature for each secret.
+/// Adds a new signing secret. Until the older secrets expire, each request carries one signature per secret.
 #[utoipa::path(
     post, path = "/v1/admin/webhooks/{name}:rotate", tag = "webhooks",
     params(("name" = String, Path, description = "The endpoint's name")),
     request_body(content = Option<WebhookRotation>),
     responses(
-        (status = 200, description = "The endpoint with its new secret, which is not shown again",
+        (status = 200, description = "The endpoint with its new secret, which won't be shown again",
             body = WebhookEndpoint),
-        (status = 404, description = "The tenant has no such endpoint"),
-        (status = 409, description = "The endpoint has five secrets"),
+        (status = 404, description = "The endpoint doesn't exist in this tenant"),
+        (status = 409, description = "The endpoint already has five secrets"),
     ),
 )]
 pub async fn rotate(call: Call<ManageTokens>, name: web::Path<String>, body: web::Payload) -> Reply {
@@ -161,30 +164,30 @@ pub async fn rotate(call: Call<ManageTokens>, name: web::Path<String>, body: web
 query! {
     /// Which deliveries.
     pub struct DeliveryQuery {
-        /// The one at this position, with its payload
+        /// Only the delivery at this position, including its payload
         position: Option<i64> = integer(),
-        /// Of the submissions that have all these words in their external id, user, problem or contest
+        /// Only deliveries for submissions that contain all these words in their external ID, user, problem or contest
         search: Option<String> = text(),
-        /// Of this event, with its payload
+        /// Only deliveries of this event, including the payload
         event_id: Option<Uuid> = uuid(),
-        /// Of this submission or other aggregate
+        /// Only deliveries for this submission or other aggregate
         aggregate_id: Option<String> = id(),
-        /// pending, delivered or parked
+        /// Only deliveries in this state: `pending`, `delivered` or `parked`
         state: Option<String> = word(&STATES),
-        /// Logged at this time or later
+        /// Only events logged at or after this time
         from: Option<DateTime<Utc>> = time(),
-        /// Logged before this time
+        /// Only events logged before this time
         to: Option<DateTime<Utc>> = time(),
     }
 }
 
-/// Lists an endpoint's deliveries with their latest requests.
+/// Lists an endpoint's deliveries with their most recent requests.
 #[utoipa::path(
     get, path = "/v1/admin/webhooks/{name}/deliveries", tag = "webhooks",
     params(("name" = String, Path, description = "The endpoint's name")),
     responses(
-        (status = 200, description = "A page", body = WebhookDeliveryList),
-        (status = 404, description = "The tenant has no such endpoint"),
+        (status = 200, description = "One page of the list", body = WebhookDeliveryList),
+        (status = 404, description = "The endpoint doesn't exist in this tenant"),
     ),
 )]
 pub async fn list_deliveries(
@@ -197,14 +200,14 @@ pub async fn list_deliveries(
     Ok(HttpResponse::Ok().json(WebhookDeliveryList::from(page)))
 }
 
-/// Sends deliveries again with the same event ids, 1,000 at a time, the oldest first.
+/// Resends deliveries with their original event IDs, 1,000 at a time, oldest first.
 #[utoipa::path(
     post, path = "/v1/admin/webhooks/{name}:repeat", tag = "webhooks",
     params(("name" = String, Path, description = "The endpoint's name")),
     request_body(content = WebhookRepeat),
     responses(
-        (status = 200, description = "How many, and where to continue", body = RepeatedDeliveries),
-        (status = 404, description = "The tenant has no such endpoint"),
+        (status = 200, description = "The number of deliveries, and where to continue", body = RepeatedDeliveries),
+        (status = 404, description = "The endpoint doesn't exist in this tenant"),
     ),
 )]
 pub async fn repeat(call: Call<ManageTokens>, name: web::Path<String>, body: web::Payload) -> Reply {

@@ -149,7 +149,7 @@ pub enum Kind {
 }
 
 named_enum! {
-    /// The limit that ended a program.
+    /// The limit that stopped a program.
     #[derive(ToSchema)]
     pub enum ExceededLimit {
         CpuTime = "cpu_time",
@@ -162,23 +162,23 @@ named_enum! {
 /// What a program did in one case.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Explanation {
-    /// The number of the case, from 1.
+    /// The number of the case, starting at 1.
     pub case: usize,
-    /// Whether the submitter may see this. Otherwise only operators may.
+    /// Whether the submitter is allowed to see this explanation. If it's false, only operators are.
     pub public: bool,
     /// The beginning of the input.
     pub input: Excerpt,
     /// The beginning of the expected output, if the case has one.
     pub expected: Option<Excerpt>,
-    /// The beginning of the output. What a program says to an interactor is not kept.
+    /// The beginning of the output. Anything that a program sends to an interactor isn't kept.
     pub output: Option<Excerpt>,
     /// The end of the error output.
     pub error_output: Excerpt,
-    /// Null if a signal or a limit ended the program.
+    /// The exit code, or null if a signal or a limit stopped the program.
     pub exit_code: Option<i32>,
-    /// The name of the signal that ended the program, such as `SIGSEGV`.
+    /// The name of the signal that stopped the program, such as `SIGSEGV`.
     pub signal: Option<String>,
-    /// Null unless a comparison rejected the output.
+    /// Null unless the output comparison rejected the output.
     pub difference: Option<Difference>,
 }
 
@@ -201,16 +201,16 @@ named_enum! {
     }
 }
 
-/// Why a program of the problem, such as its checker, gave no result. It can quote secret cases and that program's source,
-/// so only operators get it.
+/// Why one of the problem's programs, such as its checker, didn't produce a result. This can quote secret cases and
+/// that program's source code, so only operators can see it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CheckerFailure {
     pub program: ProblemProgram,
     /// How it failed.
     pub message: String,
-    /// The end of its error output, or the message of its compiler.
+    /// The end of the program's error output, or the compiler's message.
     pub error_output: Excerpt,
-    /// Null for a grader, and for a program that does not compile or has a syntax error.
+    /// Null for a grader, and for a program that doesn't compile or has a syntax error.
     pub case: Option<FailedCheck>,
 }
 
@@ -230,36 +230,37 @@ impl CheckerFailure {
 /// The case in which a checker or interactor failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FailedCheck {
-    /// From 1.
+    /// The number of the case, starting at 1.
     pub number: usize,
     pub name: String,
     /// The beginning of the input.
     pub input: Excerpt,
     /// The beginning of the expected output, if the case has one.
     pub expected: Option<Excerpt>,
-    /// The beginning of what the checker or interactor got from the submitted program. Null if that is unknown.
+    /// The beginning of what the checker or interactor received from the submitted program. Null if it's unknown.
     pub output: Option<Excerpt>,
     /// The beginning of a checker's standard output, or of an ICPC validator's `judgemessage.txt`.
     pub checker_output: Excerpt,
 }
 
-/// A part of a file. Bytes that are not UTF-8, and zero bytes, appear as U+FFFD.
+/// Part of a file. Null bytes and invalid UTF-8 appear as U+FFFD.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Excerpt {
     pub text: String,
-    /// Whether the file has more than this.
+    /// Whether the file is longer than this excerpt.
     pub truncated: bool,
 }
 
-/// The first place where the output differs from the expected one. A long line is cut around that place, with `…`.
+/// The first place where the output differs from the expected output. A long line is shortened to the part around the
+/// difference, and the cuts are marked with `…`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = OutputDifference)]
 pub struct Difference {
-    /// The line of the output, from 1.
+    /// The line number in the output, starting at 1.
     pub line: usize,
-    /// Null if the expected output has ended.
+    /// Null if the expected output has already ended.
     pub expected: Option<String>,
-    /// Null if the output has ended.
+    /// Null if the program's output has already ended.
     pub received: Option<String>,
 }
 

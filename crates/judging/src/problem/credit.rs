@@ -11,9 +11,9 @@ const TOLERANCE: f64 = 5e-6;
 const ROUNDING_ERROR: f64 = 1e-9;
 
 named_enum! {
-    /// Which numbers a problem expects from its checker or interactor. For testlib, `_pc` is a percentage, and
-    /// `fraction`, `percent` and `points` name the unit of `quitp`, which `pc_only` does not allow. `hydro`, `icpc` and
-    /// `icpc_legacy` are the rules of those formats.
+    /// The kind of score that a problem expects from its checker or interactor. With testlib, `_pc` reports a
+    /// percentage. The values `fraction`, `percent` and `points` set the unit of `quitp`, and `pc_only` doesn't allow
+    /// `quitp` at all. `hydro`, `icpc` and `icpc_legacy` follow the rules of those formats.
     #[derive(ToSchema)]
     pub enum CheckerPoints {
         Fraction = "fraction",

@@ -11,7 +11,8 @@ use super::{AfterInteractor, Definition, Details, Judging, JuryProgram, Limits, 
 use crate::named_enum;
 
 named_enum! {
-    /// The part of a problem that has changed. `test_data` stands for `input` and `answer` if the files were deleted.
+    /// The part of a problem that changed. If the files have been deleted, `test_data` is used instead of `input` and
+    /// `answer`.
     #[derive(PartialOrd, Ord, ToSchema)]
     #[schema(as = ProblemChangeSubject)]
     pub enum Subject {
@@ -61,7 +62,7 @@ named_enum! {
 }
 
 named_enum! {
-    /// What has happened to a part of a problem.
+    /// What happened to a part of a problem.
     #[derive(ToSchema)]
     #[schema(as = ProblemChangeKind)]
     pub enum Kind {
@@ -76,10 +77,10 @@ named_enum! {
 #[schema(as = ProblemChange)]
 pub struct Change {
     pub subject: Subject,
-    /// Which case, group, language, file or solution.
+    /// The name of the case, group, language, file or solution that changed.
     pub name: Option<String>,
     pub kind: Kind,
-    /// A summary of the old value, for people. A changed file or list can have the same summary afterwards.
+    /// A human-readable summary of the old value. A file or list can change and still have the same summary.
     pub before: Option<String>,
     /// A summary of the new value.
     pub after: Option<String>,

@@ -183,7 +183,8 @@ pub struct Limits {
 }
 
 named_enum! {
-    /// Which cases run: `all`, or with `fuse` those up to the first that is not accepted, and those that can still earn points.
+    /// Which cases are run. `all` runs every case. `fuse` runs the cases up to the first one that isn't accepted, plus
+    /// any that can still earn points.
     #[derive(ToSchema)]
     #[schema(as = CasePolicy)]
     pub enum Policy {
@@ -193,7 +194,8 @@ named_enum! {
 }
 
 named_enum! {
-    /// Whose rules hold for a comparison, a checker or an interactor. testlib has no comparison.
+    /// The set of rules that an output comparison, checker or interactor follows. testlib doesn't have an output
+    /// comparison.
     #[derive(ToSchema)]
     pub enum Convention {
         Heng = "heng",
@@ -337,17 +339,17 @@ pub struct SolutionFiles {
     pub hashes: BTreeMap<String, FileHash>,
 }
 
-/// A solution that cannot be verified.
+/// A solution that can't be verified.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SkippedSolution {
-    /// Its path below `submissions/`.
+    /// Its path under `submissions/`.
     pub path: String,
     pub reason: String,
 }
 
 named_enum! {
-    /// The folder of a solution, which says what verdict it should get.
+    /// The folder that a solution is in, which says what verdict it should get.
     #[derive(ToSchema)]
     #[schema(as = SolutionLabel)]
     pub enum Label {

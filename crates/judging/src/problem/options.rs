@@ -24,57 +24,65 @@ named_enum! {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct UploadOptions {
-    /// Processor time for one case, from 200 to 60000. Default: the package's, else 2000.
+    /// The CPU time limit for each case, from 200 to 60000. The default is the package's limit, or 2000 if it doesn't
+    /// set one.
     pub time_limit_ms: Option<u32>,
-    /// From 4 to 2048. Default: the package's, else 2048 for an ICPC package and 256 for pairs.
+    /// The memory limit, from 4 to 2048. The default is the package's limit. If there isn't one, it's 2048 for an ICPC
+    /// package and 256 for pairs.
     pub memory_limit_mib: Option<u32>,
-    /// From 4 to 128. Default: the package's, else 8 for an ICPC package and 64 otherwise, or twice the largest answer.
+    /// The output limit, from 4 to 128. The default is the package's limit. If there isn't one, it's 8 for an ICPC
+    /// package and 64 otherwise, or twice the size of the largest expected output if that's more.
     pub output_limit_mib: Option<u32>,
-    /// Factors of the time limit by language, such as `java=2,python=3.5`.
+    /// Time limit multipliers for individual languages, such as `java=2,python=3.5`.
     pub time_factors: Option<String>,
-    /// Default: `fuse` for a package, `all` for pairs.
+    /// The default is `fuse` for a package and `all` for pairs.
     #[param(inline)]
     pub policy: Option<Policy>,
-    /// Compare the output by the rules `heng`, `icpc` or `cms`. Default: the package's way, and `heng` for pairs.
+    /// The rules for comparing output: `heng`, `icpc` or `cms`. By default, a package uses its own method and pairs use
+    /// `heng`.
     #[param(inline)]
     pub comparison: Option<Convention>,
-    /// The path of a checker's source among the uploaded files. After an interactor it judges the interactor's file.
+    /// The path to a checker's source code within the uploaded files. If there's also an interactor, the checker judges
+    /// the file that the interactor writes.
     pub checker: Option<String>,
-    /// The path of an interactor's source among the uploaded files.
+    /// The path to an interactor's source code within the uploaded files.
     pub interactor: Option<String>,
-    /// How that checker or interactor is called. Default: `testlib` with testlib.h, `cms` with the IOI's, else `heng`.
+    /// How the checker or interactor is called. The default is `testlib` if it uses testlib.h, `cms` if it uses the
+    /// IOI's version of testlib.h, and `heng` otherwise.
     #[param(inline)]
     pub convention: Option<Convention>,
-    /// Arguments of the ICPC comparison or validator, such as `float_tolerance 1e-6`.
+    /// Arguments for the ICPC output comparison or validator, such as `float_tolerance 1e-6`.
     pub arguments: Option<String>,
-    /// Keep the test data byte for byte. Default: text files lose a byte order mark, and CRLF becomes LF.
+    /// Keep the test data byte for byte. By default, byte order marks are removed from text files and CRLF is converted
+    /// to LF.
     pub keep_bytes: Option<bool>,
-    /// Do not compare the file that a testlib interactor writes with the answer.
+    /// Don't compare the file that a testlib interactor writes with the expected output.
     pub ignore_interactor_file: Option<bool>,
-    /// Default: what the files show. `pairs` ignores all files of settings.
+    /// By default, the layout is detected from the files. `pairs` ignores all settings files.
     #[param(inline)]
     pub layout: Option<Layout>,
-    /// The problem's title. Default: the package's.
+    /// The problem's title. The default is the package's title.
     pub name: Option<String>,
-    /// The cases whose data submitters may see, such as `1,2,small/*`, or `none`. Default: the package's, or those
-    /// whose name or folder begins with `sample`.
+    /// The cases whose data submitters can see, such as `1,2,small/*`, or `none`. The default is the package's samples,
+    /// or the cases whose name or folder starts with `sample`.
     pub samples: Option<String>,
-    /// Submitters may see the data of all cases.
+    /// Let submitters see the data of all test cases.
     pub open: Option<bool>,
-    /// `100` gives each case a share, `easy/*=30,hard/*=70` makes groups that count only as a whole, and `none` makes
-    /// the problem pass-fail. Default: the package's.
+    /// How points are awarded. `100` gives each case a share of the points, `easy/*=30,hard/*=70` creates
+    /// all-or-nothing groups, and `none` makes the problem pass-fail. The default is the package's scoring.
     pub points: Option<String>,
-    /// Which numbers the checker or interactor reports. For testlib, `fraction`, `percent` or `points` is the unit of
-    /// `quitp`. Default: the package's, and `pc_only` or `icpc` for pairs with points.
+    /// The kind of score that the checker or interactor reports. With testlib, `fraction`, `percent` or `points` sets
+    /// the unit of `quitp`. The default is the package's setting, or `pc_only` or `icpc` for pairs with points.
     #[param(inline)]
     pub checker_points: Option<CheckerPoints>,
-    /// The languages that submissions may have, such as `c,cpp`, or `all`. Default: the package's. With drivers, only
-    /// their languages are possible.
+    /// The languages that submissions can use, such as `c,cpp`, or `all`. The default is the package's setting. If the
+    /// problem has drivers, you can only choose from their languages.
     pub languages: Option<String>,
-    /// The name of the submission's file beside included files, without extension. Default: `solution`, or the name of
-    /// a CMS task.
+    /// The name, without an extension, that the submitted file gets alongside the included files. The default is
+    /// `solution`, or the task's name for a CMS task.
     pub submission_name: Option<String>,
-    /// Runs get the included files, and can print them. Default: true for pairs, false for a package.
+    /// Make the included files available to runs, which can then print them. The default is true for pairs and false
+    /// for a package.
     pub include_in_runs: Option<bool>,
 }
 

@@ -53,8 +53,8 @@ impl std::iter::Sum for Points {
 }
 
 named_enum! {
-    /// How a group earns its points: with `all` its worst case decides, with `each` every case has a share, and
-    /// with `grader` the graders of an ICPC package decide.
+    /// How a group earns its points. With `all`, its worst case determines the score. With `each`, every case is worth
+    /// a share. With `grader`, the ICPC package's graders compute the score.
     #[derive(ToSchema)]
     pub enum GroupRule {
         All = "all",
@@ -120,7 +120,7 @@ pub struct Score {
     pub groups: Vec<GroupScore>,
 }
 
-/// The points that a submission has earned in one group of cases.
+/// The points that a submission earned in one group of cases.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct GroupScore {
     pub name: String,

@@ -4,11 +4,11 @@ use judge_relay_protocol::heng::json;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// One thing that is wrong with a request.
+/// One thing that's wrong with a request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = InvalidMember)]
 pub struct InvalidField {
-    /// Where: a JSON path into the body, `header Name`, or `query name`.
+    /// Where the error is: a JSON path into the body, `header Name` or `query name`.
     #[schema(example = "$.request.judge.user.limit.runtime.memory")]
     pub path: String,
     /// The rule that the value breaks.

@@ -15,19 +15,21 @@ use crate::delivery::submissions::body::key_problem;
 use crate::{Outcome, Session, command, done};
 
 command! {
-    /// Changes to the rule. Omitted fields stay unchanged.
+    /// Changes to the cutover rule. Any fields that you leave out stay unchanged.
     #[schema(as = CutoverBody)]
     pub struct SetCutover {
-        /// Submissions before this time are shadows; null removes it. If nothing else is live, it sets `percent` to 100.
+        /// Submissions made before this time are shadows. Use null to remove the time. If nothing else is live, setting
+        /// a time also sets `percent` to 100.
         #[schema(value_type = Option<DateTime<Utc>>)]
         pub live_from: Nullable<DateTime<Utc>>,
-        /// Replaces the contests that are live.
+        /// Replaces the list of live contests.
         #[schema(max_items = 1_000)]
         pub contests: Option<Vec<String>>,
-        /// The percentage of users whose other submissions are live.
+        /// The percentage of users whose submissions outside those contests are live.
         #[schema(minimum = 0, maximum = 100)]
         pub percent: Option<i32>,
-        /// Failing verdicts, the highest first, or `["leverage"]`. Empty: the first failing case decides.
+        /// A list of failing verdicts, highest first, or `["leverage"]`. If the list is empty, the first failing case
+        /// decides the verdict.
         pub verdict_order: Option<Vec<String>>,
     }
 }
@@ -61,7 +63,7 @@ command! {
     /// The key to cancel.
     #[schema(as = KeyBody)]
     pub struct CancelKey {
-        /// The key of the submission whose request got no answer.
+        /// The key of the submission whose request didn't get a response.
         #[schema(min_length = 1, max_length = 255)]
         pub idempotency_key: String,
     }
@@ -77,10 +79,10 @@ pub async fn cancel_key(session: Session<'_>, input: Input<CancelKey>) -> Outcom
 }
 
 command! {
-    /// Results of the old pipeline.
+    /// Results from the old pipeline.
     #[schema(as = OldVerdictsBody)]
     pub struct AttachVerdicts {
-        /// 1 to 500 results. If one is invalid, none is stored.
+        /// 1 to 500 results. If any of them is invalid, none are stored.
         #[schema(min_items = 1, max_items = 500)]
         pub items: Vec<OldVerdict>,
     }

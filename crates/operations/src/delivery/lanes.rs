@@ -6,16 +6,16 @@ use crate::common::command::{Input, Nullable, Validation};
 use crate::{OperationError, Outcome, Session, command, done};
 
 command! {
-    /// Changes to a lane. Omitted fields stay unchanged.
+    /// Changes to a lane. Any fields that you leave out stay unchanged.
     #[schema(as = LaneBody)]
     pub struct SetLane {
         /// The lane's share of the dispatches while several lanes have a backlog.
         #[schema(minimum = 1, maximum = 1_000)]
         pub weight: Option<i32>,
-        /// Maximum number of its jobs at the judge; null: only the global cap applies.
+        /// The maximum number of this lane's jobs that can be at the judge. If it's null, only the global cap applies.
         #[schema(value_type = Option<i32>, minimum = 1)]
         pub in_flight_cap: Nullable<i32>,
-        /// The part of the global cap that is reserved for this lane.
+        /// The part of the global cap that's reserved for this lane.
         #[schema(minimum = 0)]
         pub reserve: Option<i32>,
     }

@@ -13,24 +13,26 @@ use judge_relay_store::{Pool, StoreResult};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// The languages that work now.
+/// The languages that currently work.
 #[derive(Clone, Debug, Default, Serialize, ToSchema)]
 pub struct LanguageList {
-    /// By name.
+    /// The items, sorted by name.
     pub items: Vec<Language>,
-    /// When the judger reported them. Null while it does not answer, and with heng-controller, which does not tell.
+    /// When the judger reported the languages. Null while the judger isn't responding, and with heng-controller, which
+    /// doesn't report its languages.
     pub reported_at: Option<DateTime<Utc>>,
 }
 
 /// A language that works in at least one sandbox.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Language {
-    /// The value for a submission's `language`.
+    /// The value to use for a submission's `language`.
     #[schema(example = "cpp")]
     pub name: String,
-    /// Other names for it.
+    /// Other names for the language.
     pub aliases: Vec<String>,
-    /// The version of its compiler or interpreter. There are several if the sandboxes differ.
+    /// The version of the language's compiler or interpreter. If the sandboxes have different versions, all of them are
+    /// listed.
     pub versions: Vec<String>,
 }
 

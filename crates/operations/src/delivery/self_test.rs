@@ -31,12 +31,12 @@ const ANSWER_BYTES_MAX: usize = 4 * 1024;
 /// The latest result of this process. CallbackProber writes it, and the status reads it without waiting for an actor.
 static FOUND: Mutex<Arrival> = Mutex::new(Arrival { would_arrive: None, problem: None });
 
-/// Would callbacks arrive?
+/// Whether callbacks would reach the service.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
 pub struct Arrival {
-    /// Whether this process reached its own callback endpoint through `BASE_URL`; null if not known yet.
+    /// Whether this process reached its own callback endpoint through `BASE_URL`. Null if that isn't known yet.
     pub would_arrive: Option<bool>,
-    /// Why not, and what to do.
+    /// Why callbacks wouldn't arrive, and how to fix it.
     pub problem: Option<String>,
 }
 

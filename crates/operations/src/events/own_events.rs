@@ -14,22 +14,22 @@ use crate::{InvalidField, OperationError, Outcome, Session, command};
 static WRITE_SLOTS: LazyLock<Arc<FairSemaphore>> = LazyLock::new(|| FairSemaphore::new(2));
 
 command! {
-    /// An own event.
+    /// One of your own events.
     #[schema(as = OwnEventBody)]
     pub struct PublishEvent {
-        /// The kind of object that changed. `submission` is reserved.
+        /// The kind of object that changed. The name `submission` is reserved.
         #[schema(example = "contest", min_length = 1, max_length = 128)]
         pub aggregate_type: String,
-        /// That object's id.
+        /// The ID of the object that the event is about.
         #[schema(example = "42", min_length = 1, max_length = 128)]
         pub aggregate_id: String,
-        /// What happened. The names of this service's event types are reserved.
+        /// What happened. The names of the service's built-in event types are reserved.
         #[schema(example = "RegistrationClosed", min_length = 1, max_length = 128)]
         pub event_type: String,
-        /// A JSON object of at most 65,536 bytes and 32 levels.
+        /// A JSON object of up to 65,536 bytes, nested up to 32 levels deep.
         #[schema(value_type = std::collections::BTreeMap<String, serde_json::Value>)]
         pub payload: Box<RawValue>,
-        /// The version of the payload's format; 1 if it is not given.
+        /// The version of the payload's format. The default is 1.
         #[schema(minimum = 1, maximum = 32767)]
         pub schema_version: Option<i32>,
     }

@@ -17,33 +17,35 @@ const REPORT_FACTOR: usize = 4;
 /// One event.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Event {
-    /// The same in every delivery of this event.
+    /// The event's ID, which is the same every time the event is delivered.
     pub id: Uuid,
-    /// What happened. Ignore types that you do not know.
+    /// What happened. Ignore any types that you don't recognize.
     #[serde(rename = "type")]
     #[schema(example = "SubmissionJudged")]
     pub event_type: String,
-    /// When it happened, by the database's clock.
+    /// When the event happened, according to the database's clock.
     pub timestamp: DateTime<Utc>,
     /// Its tenant.
     pub tenant: String,
-    /// The kind of object that it concerns.
+    /// The kind of object that the event is about.
     #[schema(example = "submission")]
     pub aggregate_type: String,
-    /// That object's id.
+    /// The ID of the object that the event is about.
     pub aggregate_id: String,
-    /// Its place among the events of that object.
+    /// The event's position among that object's events.
     pub sequence: i64,
     /// The version of the format of `data`.
     pub schema_version: i32,
-    /// The payload. Each built-in type has a schema for it, such as `SubmissionJudgedData`.
+    /// The payload. Each built-in event type has its own schema, such as `SubmissionJudgedData`.
     #[schema(value_type = Object)]
     pub data: Payload,
-    /// Cases, explanations and compiler message of a verdict, if they were requested and are small enough.
+    /// A verdict's cases, explanations and compiler message. They're included if you asked for them and they're small
+    /// enough.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub details: Option<Details>,
-    /// Replaces `details` that are too large or have expired: their path in this API, which needs a token.
+    /// The path of the details in this API, which requires a token. It's sent instead of `details` if they're too large
+    /// or have expired.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub details_url: Option<String>,

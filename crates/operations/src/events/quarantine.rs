@@ -14,7 +14,8 @@ command! {
     /// A replacement payload.
     #[schema(as = RepairBody)]
     pub struct RepairRow {
-        /// The new payload. For a submission, it must agree with the row's tenant, submission, generation and sequence, and with the current verdict.
+        /// The new payload. For a submission, it must match the row's tenant, submission, generation and sequence, as
+        /// well as the current verdict.
         #[schema(value_type = Object)]
         pub payload: Box<RawValue>,
         /// The reason, as free text.
@@ -22,12 +23,12 @@ command! {
     }
 }
 
-/// What a repair did.
+/// The result of a repair.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct RepairAnswer {
     /// The row.
     pub event_id: Uuid,
-    /// Always `repaired`: the row is due again in its original order, and the rows that it blocked follow.
+    /// Always `repaired`. The row is requeued in its original order, followed by the rows that it was blocking.
     pub outcome: &'static str,
 }
 
@@ -46,15 +47,15 @@ pub async fn repair(session: Session<'_>, event_id: Uuid, input: Input<RepairRow
 }
 
 command! {
-    /// Which rows.
+    /// The rows to select.
     #[schema(as = SkipBody)]
     pub struct SkipRows {
-        /// These rows, at most 500.
+        /// The IDs of up to 500 rows.
         #[schema(max_items = 500)]
         pub ids: Vec<Uuid>,
         /// The reason, as free text.
         pub reason: String,
-        /// Only show the outcome for each, without changing anything.
+        /// Show the outcome for each item without changing anything.
         pub dry_run: Option<bool>,
     }
 }
@@ -64,9 +65,9 @@ command! {
 pub struct SkipAnswer {
     /// True if this was a dry run.
     pub dry_run: bool,
-    /// How many were skipped, or would be.
+    /// The number of rows that were skipped, or that would be in a dry run.
     pub skipped: usize,
-    /// Each row.
+    /// The outcome for each row.
     pub items: Vec<SkippedRow>,
 }
 
@@ -75,10 +76,10 @@ pub struct SkipAnswer {
 pub struct SkippedRow {
     /// The row.
     pub event_id: Uuid,
-    /// `skipped` (in a dry run `found`), `refused`, `not_found`.
+    /// `skipped` (`found` in a dry run), `refused` or `not_found`.
     #[schema(example = "skipped")]
     pub outcome: &'static str,
-    /// Why it was refused.
+    /// Why it was rejected.
     pub reason: Option<String>,
 }
 

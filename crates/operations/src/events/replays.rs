@@ -16,7 +16,8 @@ command! {
     /// A new replay.
     #[schema(as = ReplayBody)]
     pub struct CreateReplay {
-        /// Which published events: all given conditions must match; at least one is required.
+        /// The published events to replay. You must specify at least one condition, and an event must match all of
+        /// them.
         pub selection: Selection,
         /// The reason, as free text.
         pub reason: Option<String>,

@@ -19,15 +19,16 @@ const ENDPOINT: &str = "webhook endpoint";
 command! {
     /// A new endpoint.
     pub struct NewWebhook {
-        /// 1 to 64 ASCII letters, digits, `-` or `_`; unique in the tenant.
+        /// A name that's unique within the tenant. It can contain 1 to 64 ASCII letters, digits, `-` or `_`.
         pub name: String,
-        /// Where events are sent.
+        /// The URL that events are sent to.
         pub url: String,
-        /// The types that it gets. The default, `*`, is every type but `SubmissionJudging`.
+        /// The event types that the endpoint receives. The default is `*`, which means every type except
+        /// `SubmissionJudging`.
         pub event_types: Option<Vec<String>>,
-        /// Include cases and compiler message in verdicts. The default is false.
+        /// Include the cases and the compiler's message with each verdict. The default is false.
         pub details: Option<bool>,
-        /// The most requests that it gets at once. By default only the service's limit applies.
+        /// The maximum number of concurrent requests to the endpoint. By default, only the service's limit applies.
         #[schema(minimum = 1, maximum = 100)]
         pub concurrency_max: Option<i32>,
     }
@@ -47,22 +48,23 @@ impl Command for WebhookSettings {
 }
 
 command! {
-    /// A rotation of the secret.
+    /// The options for rotating a secret.
     pub struct WebhookRotation {
-        /// How long the older secrets keep signing: a day by default, at most 30 days. 0 ends them now.
+        /// How long the older secrets are still used for signing. The default is one day, and the maximum is 30 days.
+        /// Use 0 to expire them immediately.
         #[schema(value_type = Option<u32>)]
         pub overlap_seconds: Option<i64>,
     }
 }
 
 command! {
-    /// Which deliveries to repeat.
+    /// The deliveries to resend.
     pub struct WebhookRepeat {
-        /// At least one condition.
+        /// You must specify at least one condition.
         pub selection: DeliveryFilter,
-        /// Only count them.
+        /// Count the deliveries without resending them.
         pub dry_run: Option<bool>,
-        /// `next` of the previous answer.
+        /// The `next` value from the previous response.
         pub after: Option<i64>,
     }
 }

@@ -15,7 +15,8 @@ command! {
     /// The processes to restart the actor in. The body is optional.
     #[schema(as = RestartBody)]
     pub struct RestartActor {
-        /// Only in the process with this id or host name, which in Kubernetes is the pod's name; by default in all live ones.
+        /// The ID or host name of the process to target. In Kubernetes, the host name is the pod's name. By default,
+        /// all live processes are targeted.
         pub instance: Option<String>,
     }
 }
@@ -24,10 +25,11 @@ command! {
     /// The failure to inject.
     #[schema(as = CrashBody)]
     pub struct CrashActor {
-        /// panic, stop or hang.
+        /// `panic`, `stop` or `hang`.
         #[schema(value_type = String, example = "panic")]
         pub how: InjectedFailure,
-        /// Only in the process with this id or host name, which in Kubernetes is the pod's name; by default in all live ones.
+        /// The ID or host name of the process to target. In Kubernetes, the host name is the pod's name. By default,
+        /// all live processes are targeted.
         pub instance: Option<String>,
     }
 }
@@ -57,7 +59,7 @@ pub struct IssuedCommands {
     pub actor: String,
     /// The requested action.
     pub what: ActorAction,
-    /// One command per target process. Each is executed within about a second.
+    /// One command for each target process. Each command is executed within about a second.
     pub orders: Vec<IssuedCommand>,
 }
 

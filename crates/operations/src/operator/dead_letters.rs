@@ -27,17 +27,18 @@ pub fn is_open(state: &str) -> Option<bool> {
 }
 
 command! {
-    /// Which dead letters. Either `ids` or `cause_class`.
+    /// The dead letters to act on. Specify either `ids` or `cause_class`.
     #[schema(as = LettersBody)]
     pub struct RedriveDeadLetters {
-        /// These dead letters, at most 500.
+        /// The IDs of up to 500 dead letters.
         #[schema(max_items = 500)]
         pub ids: Option<Vec<Uuid>>,
-        /// The open dead letters of this cause whose submission is parked; at most 500 at a time, oldest first.
+        /// Selects the open dead letters with this cause whose submission is parked. Each request handles up to 500,
+        /// oldest first.
         pub cause_class: Option<String>,
-        /// With `cause_class`: only those that this actor wrote.
+        /// Narrows `cause_class` to the dead letters that this actor wrote.
         pub boundary: Option<String>,
-        /// With `cause_class`: only those of submissions for this problem.
+        /// Narrows `cause_class` to the dead letters of submissions for this problem.
         pub problem_id: Option<String>,
         /// Only show which submissions would be affected.
         pub dry_run: Option<bool>,
@@ -45,23 +46,25 @@ command! {
 }
 
 command! {
-    /// Which dead letters. Either `ids` or `cause_class`.
+    /// The dead letters to act on. Specify either `ids` or `cause_class`.
     #[schema(as = DismissBody)]
     pub struct DismissDeadLetters {
-        /// These dead letters, at most 500.
+        /// The IDs of up to 500 dead letters.
         #[schema(max_items = 500)]
         pub ids: Option<Vec<Uuid>>,
-        /// The open dead letters of this cause, except those of parked submissions; at most 500 at a time, oldest first.
+        /// Selects the open dead letters with this cause, except those of parked submissions. Each request handles up
+        /// to 500, oldest first.
         pub cause_class: Option<String>,
-        /// With `cause_class`: only those that this actor wrote.
+        /// Narrows `cause_class` to the dead letters that this actor wrote.
         pub boundary: Option<String>,
-        /// With `cause_class`: only those of submissions for this problem.
+        /// Narrows `cause_class` to the dead letters of submissions for this problem.
         pub problem_id: Option<String>,
-        /// With `cause_class`: only those without a known submission, and so without a problem.
+        /// Narrows `cause_class` to the dead letters that don't have a known submission, and therefore don't have a
+        /// problem.
         pub without_problem: Option<bool>,
         /// The reason, as free text.
         pub reason: String,
-        /// Only show the outcome for each, without changing anything.
+        /// Show the outcome for each item without changing anything.
         pub dry_run: Option<bool>,
     }
 }
@@ -87,11 +90,11 @@ impl DeadLetterPage {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = LetterAnswer)]
 pub struct DeadLetterAnswer {
-    /// The dead letter.
+    /// The dead letter's ID.
     pub dead_letter_id: Uuid,
     /// Its submission.
     pub submission_id: Option<Uuid>,
-    /// The submission's external id.
+    /// The submission's external ID.
     pub external_id: Option<String>,
     /// The submission's user.
     pub user_id: Option<String>,
@@ -103,10 +106,11 @@ pub struct DeadLetterAnswer {
     pub problem_name: Option<String>,
     /// Why it was written.
     pub cause_class: Option<String>,
-    /// `redriven`, `released` or `dismissed`, `refused`, `not_found`; in a dry run `found` instead of the first three.
+    /// `redriven`, `released`, `dismissed`, `refused` or `not_found`. A dry run returns `found` instead of the first
+    /// three.
     #[schema(value_type = String, example = "redriven")]
     pub outcome: &'static str,
-    /// Why it was refused.
+    /// Why it was rejected.
     pub reason: Option<String>,
 }
 

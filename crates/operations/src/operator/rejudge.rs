@@ -16,19 +16,21 @@ use crate::delivery::submissions::body::unknown_lane;
 use crate::{InvalidField, OperationError, Outcome, Session, command, done};
 
 command! {
-    /// The options of a rejudge. All are optional.
+    /// The options for a rejudge, all of which are optional.
     #[schema(as = RejudgeBody)]
     pub struct Rejudge {
-        /// The priority; `low` if neither this nor `lane` is given. It is never lowered for submissions that wait for their first verdict.
+        /// The priority. The default is `low`, unless you specify `lane`. The priority is never lowered for a
+        /// submission that's still waiting for its first verdict.
         pub priority: Option<Priority>,
-        /// The lane to wait in, instead of a priority.
+        /// The lane to wait in. Use this instead of `priority`.
         pub lane: Option<String>,
-        /// Fields of the request to be replaced: `data`, `dynamicFiles` and `test` as wholes, fields of `spj` or `interactor`, and single
-        /// `limits`. The patched request is checked as at intake, and its cases must have their files. A submission of an uploaded problem
-        /// takes no patch: it gets the problem's current version.
+        /// The parts of the request to replace. You can replace the whole of `data`, `dynamicFiles` or `test`,
+        /// individual fields of `spj` or `interactor`, and individual `limits`. The patched request is validated like a
+        /// new submission, and the files for its cases must exist. You can't patch a submission for an uploaded
+        /// problem. It's rejudged with the problem's current version instead.
         #[schema(value_type = Option<RequestPatch>)]
         pub patch: Option<Box<RawValue>>,
-        /// Why, in at most 128 characters. The list of the submission's judgings shows it.
+        /// The reason, in up to 128 characters. It's shown in the list of the submission's judgings.
         pub reason: Option<String>,
     }
 }

@@ -33,29 +33,32 @@ command! {
     /// A new rejudge batch.
     #[schema(as = RejudgeBatchBody)]
     pub struct CreateBatch {
-        /// Which submissions: all given conditions must match; at least one is required.
+        /// The submissions to act on. You must specify at least one condition, and a submission must match all of them.
         pub selection: Selection,
-        /// Fields to replace in every request, as for a single rejudge. If the patch does not fit a request, only that item fails. If it
-        /// fits none of the newest 200, the batch is refused.
+        /// The fields to replace in every request, as for a single rejudge. If the patch doesn't fit a request, only
+        /// that item fails. If it doesn't fit any of the 200 newest requests, the batch is rejected.
         #[schema(value_type = Option<RequestPatch>)]
         pub patch: Option<Box<RawValue>>,
-        /// The priority; `low` if neither this nor `lane` is given. It is never lowered for submissions that wait for their first verdict.
+        /// The priority. The default is `low`, unless you specify `lane`. The priority is never lowered for a
+        /// submission that's still waiting for its first verdict.
         pub priority: Option<Priority>,
-        /// The lane to wait in, instead of a priority.
+        /// The lane to wait in. Use this instead of `priority`.
         pub lane: Option<String>,
         /// The reason, as free text.
         pub reason: Option<String>,
-        /// Maximum number of the batch's rejudges in progress at once; default 1000.
+        /// The maximum number of the batch's rejudges that can be in progress concurrently. The default is 1000.
         #[schema(minimum = 1, maximum = 100_000)]
         pub open_max: Option<i32>,
-        /// Make a comparison: rejudge without changing the current verdicts. Review the differences, then apply or
-        /// cancel the batch.
+        /// Run a comparison, which rejudges the submissions without changing their current verdicts. You can then
+        /// review the differences and apply or cancel the batch.
         pub shadow: Option<bool>,
-        /// With `shadow`: judge each submission this many times, to find unstable verdicts; default 1. The last run's verdict is applied.
+        /// With `shadow`, judge each submission this many times to find unstable verdicts. The default is 1. The
+        /// verdict from the last run is the one that's applied.
         #[schema(minimum = 1, maximum = 20)]
         pub repeat: Option<i32>,
-        /// With a `verdict` filter: also rejudge unfinished submissions that match the other conditions, so that none is judged with the old
-        /// tests. True by default if there is a `patch`, or with the filter `outdated`.
+        /// With a `verdict` filter, also rejudge the unfinished submissions that match the other conditions, so that
+        /// none of them is judged with the old tests. The default is true if you send a `patch` or use the `outdated`
+        /// filter.
         pub include_queued: Option<bool>,
         /// Only show which submissions would be rejudged.
         pub dry_run: Option<bool>,
@@ -63,21 +66,21 @@ command! {
 }
 
 command! {
-    /// Which submissions of a comparison are applied; by default all.
+    /// The submissions in a comparison whose new verdicts you want to apply. By default, all of them are applied.
     #[schema(as = ApplyBody)]
     pub struct ApplyBatch {
-        /// Submissions whose verdict is to stay.
+        /// The submissions that should keep their current verdict.
         pub except: Option<Vec<Uuid>>,
-        /// Instead of `except`: apply these submissions and no others.
+        /// Apply only these submissions. Use this instead of `except`.
         pub only: Option<Vec<Uuid>>,
-        /// Apply a batch that is still running or paused. Submissions that it has not judged yet keep their verdict, and their
-        /// copies are cancelled.
+        /// Apply a batch that's still running or is paused. Submissions that it hasn't judged yet keep their verdicts,
+        /// and their copies are canceled.
         pub leave_out_unfinished: Option<bool>,
     }
 }
 
 command! {
-    /// Unfinished submissions that a comparison is to give up.
+    /// The unfinished submissions that a comparison should give up on.
     #[schema(as = CancelItemsBody)]
     pub struct CancelItems {
         /// The submissions.

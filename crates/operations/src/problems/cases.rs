@@ -18,28 +18,28 @@ use crate::{OperationError, Outcome, Session};
 /// The most bytes that are shown of a file.
 pub const SHOWN_BYTES: u64 = 64 << 10;
 
-/// One test case, as the judge gets it.
+/// One test case, as the judge receives it.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ProblemCase {
     /// The number of the problem's version.
     pub version: i32,
-    /// The number of the case, from 1.
+    /// The number of the case, starting at 1.
     pub number: usize,
     pub name: String,
-    /// Whether it is a sample.
+    /// Whether the case is a sample.
     pub sample: bool,
     pub input: CaseFile,
     pub answer: CaseFile,
 }
 
-/// The input or the answer of a case.
+/// The input or the expected output of a case.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct CaseFile {
-    /// Its first 64 KiB. Bytes that are not UTF-8 appear as U+FFFD.
+    /// The first 64 KiB of the file. Invalid UTF-8 appears as U+FFFD.
     pub text: String,
-    /// Its whole size.
+    /// The size of the whole file.
     pub bytes: u64,
-    /// Whether it has more than `text`. The version's zip has all of it.
+    /// Whether the file is longer than `text`. To get the whole file, download the version's zip.
     pub truncated: bool,
 }
 

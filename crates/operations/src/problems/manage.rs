@@ -15,19 +15,20 @@ use crate::common::command::{Input, Validation};
 use crate::{Outcome, Session, command, done};
 
 command! {
-    /// New limits of a problem. Those that are left out stay.
+    /// New limits for a problem. Any limits that you leave out stay unchanged.
     #[schema(as = ProblemLimitsBody)]
     pub struct SetLimits {
-        /// Processor time for one case.
+        /// The CPU time limit for each case.
         #[schema(minimum = 200, maximum = 60_000)]
         pub time_limit_ms: Option<i32>,
-        /// Memory for one case.
+        /// The memory limit for each case.
         #[schema(minimum = 4, maximum = 2048)]
         pub memory_limit_mib: Option<i32>,
-        /// Output for one case.
+        /// The output limit for each case.
         #[schema(minimum = 4, maximum = 128)]
         pub output_limit_mib: Option<i32>,
-        /// All factors of the time limit by language, such as `java=2,python=3.5`. An empty text removes them.
+        /// The complete set of time limit multipliers for individual languages, such as `java=2,python=3.5`. Use an
+        /// empty string to remove them.
         pub time_factors: Option<String>,
     }
 }
@@ -36,7 +37,7 @@ command! {
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct DeletedProblem {
     pub problem_id: String,
-    /// How many versions it had.
+    /// The number of versions that the problem had.
     pub versions: usize,
 }
 

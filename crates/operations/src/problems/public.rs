@@ -18,33 +18,33 @@ pub struct PublicProblem {
     pub version: i32,
     /// The problem's title, if it has one.
     pub name: Option<String>,
-    /// Processor time for one case, before the factor of a language.
+    /// The CPU time limit for each case, before any language's multiplier is applied.
     pub time_limit_ms: u32,
     pub memory_limit_mib: u32,
     pub output_limit_mib: u32,
-    /// The file that a program may read instead of standard input.
+    /// The file that a program can read instead of standard input.
     pub input_file: Option<String>,
-    /// The file that a program may write instead of standard output.
+    /// The file that a program can write to instead of standard output.
     pub output_file: Option<String>,
-    /// Null for a pass-fail problem.
+    /// The maximum score, or null for a pass-fail problem.
     pub max_score: Option<f64>,
-    /// The languages that the problem takes and that work now. Empty if the judge does not tell.
+    /// The languages that the problem accepts and that currently work. Empty if the judge doesn't report its languages.
     pub languages: Vec<ProblemLanguage>,
-    /// The number of all cases, also the secret ones.
+    /// The total number of cases, including secret ones.
     pub case_count: usize,
-    /// Whether all cases are public. Otherwise only the samples are.
+    /// Whether all cases are public. If it's false, only the samples are.
     pub open: bool,
-    /// Up to 10 public cases. Their texts are empty in an interactive problem, unless that is open.
+    /// Up to 10 public cases. For an interactive problem, their texts are empty unless the problem is open.
     pub cases: Vec<ProblemCase>,
-    /// The value of `after` for more public cases; null if there are none.
+    /// Pass this as `after` to get more public cases. Null if there aren't any more.
     pub next: Option<usize>,
 }
 
-/// A language in which a problem can be solved.
+/// A language that a problem can be solved in.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct ProblemLanguage {
     pub name: String,
-    /// Processor time for one case in this language.
+    /// The CPU time limit for each case in this language.
     pub time_limit_ms: u32,
 }
 

@@ -22,71 +22,73 @@ use crate::{OperationError, Outcome, Session};
 /// The versions that a report lists.
 const VERSIONS_MAX: i64 = 50;
 
-/// One version of a problem. It never changes.
+/// One version of a problem. A version never changes.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct ProblemVersion {
-    /// The id of this version.
+    /// The ID of this version.
     pub id: Uuid,
-    /// What submissions name.
+    /// The problem's ID, as used in submissions.
     pub problem_id: String,
-    /// Its number, from 1. New submissions and rejudges use the highest.
+    /// The version number, starting at 1. New submissions and rejudges use the highest version.
     pub version: i32,
     /// When it was uploaded.
     pub created_at: DateTime<Utc>,
-    /// The name of the token, or the user of the command line.
+    /// The name of the token or of the command-line user.
     pub created_by: String,
     /// The number of test cases.
     pub case_count: usize,
-    /// Processor time for one case.
+    /// The CPU time limit for each case.
     pub time_limit_ms: u32,
-    /// Factors of the time limit, by language.
+    /// The time limit multipliers, keyed by language.
     pub time_factors: BTreeMap<String, f64>,
     pub memory_limit_mib: u32,
     pub output_limit_mib: u32,
     pub policy: Policy,
-    /// What decides whether an output is right: `comparison`, `checker`, `interactor` or `manager`.
+    /// What decides whether an output is correct: `comparison`, `checker`, `interactor` or `manager`.
     #[schema(example = "comparison")]
     pub judging: &'static str,
     pub convention: Convention,
-    /// Of the ICPC comparison or validator.
+    /// The arguments for the ICPC output comparison or validator.
     pub arguments: Vec<String>,
-    /// The solutions that `judge-relay problems verify` judges.
+    /// The number of solutions that `judge-relay problems verify` judges.
     pub solution_count: usize,
-    /// Of the stored test data. Versions with the same hash have the same data.
+    /// The hash of the stored test data. Versions with the same hash have the same data.
     pub data_sha256: String,
     /// The problem's title, if it has one.
     pub name: Option<String>,
-    /// Neither files nor options state the time limit. `judge-relay problems verify` can derive one.
+    /// True if neither the files nor the options specify a time limit. You can derive one with
+    /// `judge-relay problems verify`.
     pub time_limit_guessed: bool,
-    /// The names of the cases whose data submitters may see.
+    /// The names of the cases whose data submitters can see.
     pub samples: Vec<String>,
-    /// Whether submitters may see the data of all cases.
+    /// Whether submitters can see the data of all test cases.
     pub open: bool,
-    /// What judges the file that the interactor writes: `comparison`, `checker`, or null.
+    /// What judges the file that the interactor writes: `comparison`, `checker` or null.
     pub after_interactor: Option<&'static str>,
-    /// The file that a program may read instead of standard input.
+    /// The file that a program can read instead of standard input.
     pub input_file: Option<String>,
-    /// The file that a program may write instead of standard output.
+    /// The file that a program can write to instead of standard output.
     pub output_file: Option<String>,
-    /// Null for a pass-fail problem.
+    /// The maximum score, or null for a pass-fail problem.
     pub max_score: Option<f64>,
     /// Empty for a pass-fail problem.
     pub groups: Vec<ProblemGroup>,
-    /// Null if the problem expects no points from its checker or interactor, or has the convention `cms`.
+    /// Null if the problem doesn't expect points from its checker or interactor, or if it uses the `cms` convention.
     pub checker_points: Option<CheckerPoints>,
-    /// The languages that submissions may have. Empty if they may have any.
+    /// The languages that submissions can use. Empty if any language is allowed.
     pub languages: Vec<String>,
-    /// The files beside a submission, with their language as the first folder: `python/main.py`.
+    /// The files that are placed alongside a submission. The first folder in each path is the language, as in
+    /// `python/main.py`.
     pub included_files: Vec<String>,
-    /// The file or class that starts in place of the submission, by language.
+    /// For each language, the file or class that's started instead of the submission.
     pub drivers: BTreeMap<String, String>,
-    /// Whether runs get the included files.
+    /// Whether the included files are available to runs.
     pub include_in_runs: bool,
-    /// The processes of a submission that the manager talks to. Null without a manager.
+    /// The number of a submission's processes that the manager talks to. Null if there isn't a manager.
     pub processes: Option<u32>,
-    /// How often a program may run in one case. Null if the problem has one pass.
+    /// The maximum number of times that a program can run in one case. Null for a single-pass problem.
     pub passes: Option<u32>,
-    /// Whether a program of the package computes the points of groups with the rule `grader`.
+    /// Whether a program in the package computes the points for groups that use the `grader` rule.
     pub has_grader: bool,
 }
 
@@ -97,7 +99,7 @@ pub struct ProblemGroup {
     pub points: f64,
     pub rule: GroupRule,
     pub case_count: usize,
-    /// The groups that must be wholly accepted for this one to earn anything.
+    /// The groups that must be fully accepted before this one can earn any points.
     pub requires: Vec<String>,
 }
 
@@ -178,32 +180,33 @@ impl ProblemVersion {
     }
 }
 
-/// A version with its cases, and the state of its problem.
+/// A version with its cases, along with the state of its problem.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ProblemReport {
     #[serde(flatten)]
     pub shown: ProblemVersion,
-    /// The names of its cases, in their order.
+    /// The names of the version's cases, in order.
     pub cases: Vec<String>,
-    /// The options of its upload, by name. For a version of 0.2.0 they are inferred.
+    /// The options that the version was uploaded with, keyed by name. If it was uploaded with judge-relay 0.2.0, the
+    /// options are inferred.
     #[schema(value_type = Object)]
     pub options: OptionMap,
-    /// The number of the version before it in `versions`, if there is one.
+    /// The number of the previous version in `versions`, if there is one.
     pub previous_version: Option<i32>,
-    /// All that differs from that version.
+    /// Everything that differs from the previous version.
     pub changes: Vec<Change>,
-    /// The problem's newest 50 versions that have not expired. The first is the current one.
+    /// The problem's 50 newest versions that haven't expired. The current version comes first.
     pub versions: Vec<ProblemVersion>,
-    /// The problem's submissions that have, or wait for, a verdict from an older version than the current one.
+    /// The problem's submissions that have a verdict from an older version or are waiting for one.
     pub outdated_verdicts: Count,
 }
 
 /// A page of problems.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ProblemList {
-    /// The current version of each, by problem id.
+    /// The current version of each problem, sorted by problem ID.
     pub items: Vec<ProblemVersion>,
-    /// The value of `after` for the next page; null on the last one.
+    /// Pass this as `after` to get the next page. Null on the last page.
     pub next: Option<String>,
 }
 

@@ -52,19 +52,19 @@ pub struct Upload {
 pub struct UploadedProblem {
     #[serde(flatten)]
     pub current: ProblemVersion,
-    /// False: the current version has this content already.
+    /// False if the current version already has this content.
     pub changed: bool,
-    /// True: nothing was stored. A version that would be added has the nil id.
+    /// True for a dry run, which doesn't store anything. If a new version would be added, its ID is the nil UUID.
     pub dry_run: bool,
-    /// All that differs from the version that was current; empty for a new problem.
+    /// Everything that differs from the version that was current before the upload. Empty for a new problem.
     pub changes: Vec<Change>,
     /// Only in a dry run: the changed lines of up to ten inputs and answers that are at most 4 KiB each.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub changed_files: Vec<ChangedFile>,
-    /// What the uploader should check.
+    /// Things that you should check in the upload.
     pub warnings: Vec<String>,
-    /// The problem's submissions that have, or wait for, a verdict from an older version. Null in a dry run, and if
-    /// they could not be counted in time.
+    /// The problem's submissions that have a verdict from an older version or are waiting for one. Null in a dry run,
+    /// or if they couldn't be counted in time.
     pub outdated_verdicts: Option<Count>,
 }
 

@@ -26,52 +26,52 @@ command! {
     /// A user to erase.
     #[schema(as = EraseUserBody)]
     pub struct EraseUser {
-        /// The user's id. It is in the body, so that it reaches no log of a proxy.
+        /// The user's ID. It's sent in the body so that it doesn't end up in a proxy's logs.
         pub user_id: String,
         /// Erase the user only in this contest.
         pub contest_id: Option<String>,
-        /// Erase the user only in this course. Not together with `contest_id`.
+        /// Erase the user only in this course. You can't combine this with `contest_id`.
         pub course_id: Option<String>,
         /// Only count what would be erased.
         pub dry_run: Option<bool>,
-        /// Must be true, except in a dry run. An erasure cannot be undone.
+        /// Must be true, except in a dry run. You can't undo an erasure.
         pub confirm: Option<bool>,
     }
 }
 
-/// How far an erasure has come. Its counts are what is still stored.
+/// The progress of an erasure. The counts show what's still stored.
 #[derive(Clone, Debug, Default, Serialize, ToSchema)]
 pub struct Erasure {
-    /// Whether nothing is left. Repeat the request until this is true. A dry run has false.
+    /// Whether everything has been erased. Resend the request until this is true. It's always false in a dry run.
     pub finished: bool,
     /// Whether anything was stored under this ID, in the contest or course, when the request arrived. If it's false for
     /// your first request, either the user was already erased or an ID is wrong.
     pub found: bool,
-    /// The submissions, shadows and runs that this request has deleted.
+    /// The number of submissions, shadows and runs that this request deleted.
     pub deleted: usize,
     pub submissions: i64,
-    /// The verdicts of expired submissions that the counters still have.
+    /// The number of verdicts from expired submissions that are still in the counters.
     pub expired: i64,
     pub shadows_and_runs: i64,
-    /// The user's contests and courses, or only the one that the request names.
+    /// The user's contests and courses, or only the one specified in the request.
     pub scopes: Vec<ErasureScope>,
     /// Other IDs that may belong to the same person and aren't erased: numbered ones such as `Ann Lee (51)`, and similar
     /// IDs and names if nothing was found.
     pub similar_users: Vec<SimilarUser>,
     /// If nothing was found in the given contest or course, the ones that the user does have data in.
     pub other_scopes: Vec<ErasureScope>,
-    /// What to check before confirming, or what the erasure waits for.
+    /// What to check before you confirm, or what the erasure is waiting for.
     pub warning: Option<String>,
 }
 
-/// What a user has in one contest or course.
+/// A user's data in one contest or course.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ErasureScope {
     /// `contest` or `course`.
     pub kind: String,
     pub id: String,
     pub submissions: i64,
-    /// The verdicts of expired submissions that the counters still have, without compile errors.
+    /// The number of verdicts from expired submissions that are still in the counters, not including compile errors.
     pub expired: i64,
 }
 

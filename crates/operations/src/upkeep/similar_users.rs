@@ -16,7 +16,7 @@ const WORDS_MAX: usize = 6;
 /// One typo in five letters.
 const SIMILARITY_MIN: f64 = 0.8;
 
-/// Another user, who may be the same person.
+/// Another user who may be the same person.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct SimilarUser {
     pub user_id: String,

@@ -54,7 +54,7 @@ pub(crate) fn is_recent(then: Option<Time>, span: Duration, now: Time) -> bool {
 }
 
 named_enum! {
-    /// The state of the judge. Unless it is `available`, no attempt counts against a submission.
+    /// The state of the judge. Attempts count against a submission only while the judge is `available`.
     #[derive(ToSchema)]
     pub enum Availability {
         /// Nothing is known to be wrong.

@@ -31,11 +31,11 @@ const NAME_CHARACTERS_MAX: usize = 64;
 /// A worker that heng-controller considers connected, or a sandbox of `judge-relay judger`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Judger {
-    /// The name that it gave itself; not unique.
+    /// The name that the worker gave itself. It isn't necessarily unique.
     pub name: String,
-    /// Jobs that it takes at once; 0 if it is disabled.
+    /// The number of jobs that it can run concurrently, or 0 if it's disabled.
     pub capacity: usize,
-    /// Jobs that it held at its last report, up to 3 s ago.
+    /// The number of jobs that it had when it last reported, which can be up to 3 seconds ago.
     pub load: usize,
 }
 

@@ -21,23 +21,23 @@ pub const ATTACH_MAX: usize = 500;
 /// The old pipeline's result for a shadow submission.
 #[derive(Clone, Debug, Default, Serialize, ToSchema)]
 pub struct OldVerdict {
-    /// The shadow's key. Give this or `external_id`; the key wins.
+    /// The shadow's key. Specify either this or `external_id`. If you specify both, the key is used.
     pub idempotency_key: Option<String>,
-    /// The shadow's external id. If several shadows have it, the newest is meant.
+    /// The shadow's external ID. If several shadows have this ID, the newest one is used.
     pub external_id: Option<String>,
-    /// A verdict, its usual abbreviation such as `WA`, `partially_accepted`, or `system_error`.
+    /// A verdict or its usual abbreviation, such as `WA`. You can also use `partially_accepted` or `system_error`.
     #[schema(example = "wrong_answer")]
     pub verdict: String,
-    /// Its points. Without them, only the verdicts are compared.
+    /// The score. If you leave it out, only the verdicts are compared.
     #[schema(value_type = Option<f64>, minimum = 0)]
     pub score: Option<Points>,
-    /// Run time in milliseconds.
+    /// The run time in milliseconds.
     #[schema(minimum = 0)]
     pub time_ms: Option<i64>,
-    /// Memory in bytes.
+    /// The memory use in bytes.
     #[schema(minimum = 0)]
     pub memory_bytes: Option<i64>,
-    /// When the old pipeline finished it.
+    /// When the old pipeline finished judging it.
     pub judged_at: Option<DateTime<Utc>>,
 }
 
@@ -51,7 +51,8 @@ pub fn old_verdict_name(status: Status) -> Option<&'static str> {
     }
 }
 
-/// `attached`; `live`: ignored, because the submission is live; `unknown`: no such submission has arrived.
+/// `attached` means that the old verdict was stored. `live` means that it was ignored because the submission is live.
+/// `unknown` means that the submission hasn't arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Attachment {
@@ -75,24 +76,26 @@ pub async fn attach(pool: &Pool, tenant: &str, verdicts: &[OldVerdict]) -> Store
     decoded(&text)
 }
 
-/// Numbers of shadows. Each is in exactly one of them, apart from `rounded` and `without_old_score`.
+/// Counts of shadows by outcome. Each shadow is in exactly one of the counts, apart from `rounded` and
+/// `without_old_score`, which overlap with the others.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Agreement {
-    /// The verdicts are the same, and the scores differ at most by rounding.
+    /// Shadows whose verdicts are the same and whose scores differ only by rounding, if at all.
     pub same: i64,
-    /// The verdicts or the scores differ.
+    /// Shadows whose verdicts or scores differ.
     pub different: i64,
-    /// This service could not judge it.
+    /// Shadows that this service couldn't judge.
     pub parked: i64,
-    /// This service has not judged it yet.
+    /// Shadows that this service hasn't judged yet.
     pub open: i64,
-    /// It is judged here, but no old verdict is attached.
+    /// Shadows that this service has judged but that don't have an old verdict attached.
     pub without_old_verdict: i64,
-    /// It was cancelled here.
+    /// Shadows that were canceled in this service.
     pub cancelled: i64,
-    /// Of `same`: the scores agree only after rounding.
+    /// The shadows in `same` whose scores agree only after rounding.
     pub rounded: i64,
-    /// Of `same` and `different`: it has a score here but no old score, so only the verdicts were compared.
+    /// The shadows in `same` and `different` that have a score in this service but no old score, so only their verdicts
+    /// were compared.
     pub without_old_score: i64,
 }
 
@@ -116,20 +119,20 @@ impl Agreement {
 }
 
 json_row! {
-    /// A shadow whose verdicts or scores differ, or that is parked.
+    /// A shadow that's parked, or whose verdicts or scores differ.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct ShadowDifference {
-        /// The shadow's id.
+        /// The shadow's ID.
         pub id: Uuid,
         /// Its key.
         pub idempotency_key: String,
-        /// The site's own id.
+        /// Your own ID for the submission.
         pub external_id: Option<String>,
         /// The problem.
         pub problem_id: String,
         /// The user.
         pub user_id: String,
-        /// Its `submitted_at`, or else when it arrived.
+        /// Its `submitted_at` or, if it doesn't have one, the time when it arrived.
         pub submitted_at: DateTime<Utc>,
         /// The old pipeline's verdict.
         pub old_verdict: Option<String>,
@@ -138,23 +141,23 @@ json_row! {
         pub old_score: Option<Points>,
         /// The old pipeline's run time in milliseconds.
         pub old_time_ms: Option<i64>,
-        /// The old pipeline's memory in bytes.
+        /// The old pipeline's memory use in bytes.
         pub old_memory_bytes: Option<i64>,
-        /// When the old pipeline finished it.
+        /// When the old pipeline finished judging it.
         pub old_judged_at: Option<DateTime<Utc>>,
-        /// The verdict here. Null: it is parked.
+        /// This service's verdict, or null if the shadow is parked.
         #[schema(value_type = Option<String>)]
         pub verdict: Option<OrUnknown<Verdict>>,
-        /// The score here. Null for a pass-fail problem.
+        /// This service's score, or null for a pass-fail problem.
         #[schema(value_type = Option<f64>)]
         pub score: Option<Points>,
-        /// Longest time of a case here, in milliseconds.
+        /// The time taken by the slowest case in this service, in milliseconds.
         pub time_max_ms: Option<i64>,
-        /// Time of all cases here, in milliseconds.
+        /// The total time taken by all cases in this service, in milliseconds.
         pub time_total_ms: Option<i64>,
-        /// Most memory of a case here, in bytes.
+        /// The peak memory use of any case in this service, in bytes.
         pub memory_max_bytes: Option<i64>,
-        /// When it was judged here.
+        /// When this service judged it.
         pub judged_at: Option<DateTime<Utc>>,
     }
 }

@@ -14,12 +14,12 @@ use crate::operator::cancel;
 use crate::schema::{submission_keys, submissions};
 use crate::{Pool, StoreResult};
 
-/// A key that has no live verdict and will get none.
+/// A key that doesn't have a live verdict and won't get one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct CancelledKey {
     /// The key.
     pub idempotency_key: String,
-    /// Its submission or shadow. Null: the key had not arrived.
+    /// The key's submission or shadow. Null if the key hadn't arrived yet.
     pub submission_id: Option<Uuid>,
 }
 

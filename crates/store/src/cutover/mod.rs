@@ -44,21 +44,22 @@ const LEVERAGE_ORDER: [Verdict; 10] = [
 ];
 
 json_row! {
-    /// Which new submissions of a tenant are live. The others are shadows.
+    /// The rule that decides which of a tenant's new submissions are live. The others are shadows.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct CutoverRule {
-        /// The watermark. Submissions before it are shadows, whatever their contest and user.
+        /// Submissions made before this time are shadows, regardless of their contest and user.
         pub live_from: Option<DateTime<Utc>>,
-        /// A warning: the watermark has not been reached, so submissions that are made now are shadows.
+        /// Warns you that `live_from` is still in the future, so any submissions made now are shadows.
         pub live_from_is_future: bool,
-        /// Submissions of these contests are live, for all users.
+        /// Submissions to these contests are live for all users.
         pub contests: Vec<String>,
-        /// The other submissions are live for this percentage of the users.
+        /// The percentage of users whose submissions outside those contests are live.
         pub percent: i32,
-        /// Which failing case decides the verdict, the highest first. Empty: the first failing case.
+        /// The order of verdicts, highest first, that determines which failing case decides the verdict. If it's empty,
+        /// the first failing case decides.
         #[schema(value_type = Vec<String>)]
         pub verdict_order: Vec<Verdict>,
-        /// When the tenant was rolled back. Null once the rule lets submissions be live again.
+        /// When the tenant was rolled back. It's reset to null once the rule allows live submissions again.
         pub rolled_back_at: Option<DateTime<Utc>>,
     }
 }

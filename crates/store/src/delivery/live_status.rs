@@ -14,12 +14,12 @@ use crate::db::sql::{row, sql, sql_file};
 use crate::{OrUnknown, Pool, StoreResult};
 
 row! {
-    /// How far the judging of a submission has come.
+    /// The progress of judging a submission.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct CaseProgress {
-        /// The cases that have ended or were skipped.
+        /// The number of cases that have finished or were skipped.
         pub cases_done: i32,
-        /// All cases.
+        /// The total number of cases.
         pub cases_total: i32,
     }
 }

@@ -72,7 +72,7 @@ pub struct SubmitOptions {
 }
 
 named_enum! {
-    /// Whose verdict counts: that of judge-relay (`live`), or that of the old pipeline (`shadow`).
+    /// Whose verdict counts: judge-relay's (`live`) or the old pipeline's (`shadow`).
     #[derive(ToSchema)]
     #[schema(as = SubmissionMode)]
     pub enum Mode {

@@ -28,7 +28,7 @@ pub const NO_REQUEST: &str =
 /// Why a submission that another pipeline has taken over is refused.
 const HANDED_OVER: &str = "it was handed over to the old pipeline, so a verdict here would count it twice";
 
-/// How urgent a rejudge is. Each priority stands for one of the three standard lanes.
+/// How urgent a rejudge is. Each priority corresponds to one of the three standard lanes.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema, clap::ValueEnum,
 )]

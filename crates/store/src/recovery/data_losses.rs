@@ -19,39 +19,40 @@ pub const NOTE: &str = "The list of missing submissions may be incomplete. First
                         with the same idempotency keys.";
 
 json_row! {
-    /// A time range whose commits PostgreSQL has lost.
+    /// A time range in which PostgreSQL lost commits.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct DataLoss {
-        /// Its id.
+        /// Its ID.
         pub id: Uuid,
-        /// Requests that were answered before this are safe; null: the start is unknown.
+        /// Requests that got a response before this time are safe. Null if the start of the loss is unknown.
         pub lost_from: Option<DateTime<Utc>>,
-        /// Requests that were sent after this are safe.
+        /// Requests that were sent after this time are safe.
         pub lost_until: DateTime<Utc>,
-        /// When the service noticed it.
+        /// When the service noticed the loss.
         pub found_at: DateTime<Utc>,
-        /// When the streams had been searched for missing submissions; null: the search runs. Callbacks can add more later.
+        /// When the service finished searching the streams for missing submissions. Null while the search is running.
+        /// Callbacks can reveal more missing submissions later.
         pub searched_at: Option<DateTime<Utc>>,
-        /// Submissions that are known to be missing, and that the caller may see.
+        /// The number of submissions that are known to be missing and that you're allowed to see.
         pub missing: i64,
-        /// Submissions of all tenants that were sent to the judge again because their result was lost.
+        /// The number of submissions, across all tenants, that were resent to the judge because their result was lost.
         pub resent: i64,
-        /// When an operator marked it as handled.
+        /// When an operator marked the loss as handled.
         pub acknowledged_at: Option<DateTime<Utc>>,
     }
 }
 
 json_row! {
-    /// A submission that a stream or a callback names, and that the database does not have.
+    /// A submission that's mentioned in a stream or a callback but isn't in the database.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct MissingSubmission {
-        /// The id that its client was given.
+        /// The ID that was returned to the client.
         pub submission_id: Uuid,
         /// `events`, `work_stream` or `callback`.
         pub found_in: String,
-        /// Its tenant; known only from an event.
+        /// Its tenant, which is known only if the submission was found in an event.
         pub tenant: Option<String>,
-        /// Its external id; known only from an event.
+        /// Its external ID, which is known only if the submission was found in an event.
         pub external_id: Option<String>,
     }
 }

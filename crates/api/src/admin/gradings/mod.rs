@@ -27,62 +27,66 @@ const PATTERN_BYTES_MAX: usize = 500;
 query! {
     /// The options of a grading. They mean what those of `submissions submit` do.
     pub struct GradingQuery {
-        /// The course in which the submissions count; required without a contest
+        /// The course that the submissions count toward. Required unless you specify a contest
         course_id: Option<String> = id(),
-        /// The contest in which they count
+        /// The contest that the submissions count toward
         contest_id: Option<String> = id(),
-        /// moodle, canvas or blackboard; by default the paths in the zip tell it
+        /// `moodle`, `canvas` or `blackboard`. By default, it's detected from the paths in the zip
         #[param(value_type = Option<String>)]
         platform: Option<Platform> = parsed("must be moodle, canvas or blackboard", Platform::of_option),
-        /// A regular expression that selects the programs by their whole path, and captures the group `user`
+        /// A regular expression that selects the programs by their full path and captures a group named `user`
         pattern: Option<String> = verbatim(),
-        /// The gradebook's column for the grades; for Canvas, the default is the one named like the problem
+        /// The gradebook column to write the grades to. For Canvas, the default is the column with the same name as the
+        /// problem
         column: Option<String> = verbatim(),
-        /// Convert the problem's points to the maximum of the assignment in the gradebook
+        /// Scale the problem's points to the assignment's maximum in the gradebook
         #[param(value_type = Option<bool>)]
         scale: bool = flag(),
-        /// Fill only the empty cells of the gradebook
+        /// Only fill in the gradebook's empty cells
         #[param(value_type = Option<bool>)]
         keep_grades: bool = flag(),
-        /// Give the zeros that would be withheld because the problem may be at fault
+        /// Write the zeros that would otherwise be withheld because the problem may be at fault
         #[param(value_type = Option<bool>)]
         write_zeros: bool = flag(),
-        /// First rejudge the problem's outdated submissions in the course or contest, except kept verdicts
+        /// Start by rejudging the problem's outdated submissions in the course or contest, except for verdicts that
+        /// were kept
         #[param(value_type = Option<bool>)]
         rejudge: bool = flag(),
-        /// The language of all programs; by default a file's extension tells it
+        /// The language of all the programs. By default, it's detected from each file's extension
         language: Option<String> = id(),
-        /// Options of the language, such as `version=c++20,o2=false`
+        /// Language options, such as `version=c++20,o2=false`
         #[param(value_type = Option<String>)]
         options: Option<Vec<(String, Value)>> = parsed("must be like version=c++20,o2=false", parse_options),
     }
 }
 
-/// Grades a download from Moodle, Canvas or Blackboard, and returns the grades and the feedback.
+/// Grades a download from Moodle, Canvas or Blackboard and returns the grades and feedback.
 ///
 /// If the problem has unverified model solutions, the grading verifies them too.
 ///
-/// The grading stops when the client leaves, when the replica shuts down, or after 30 minutes. The same request
-/// continues it on any replica, and judges nothing twice.
+/// The grading stops when the client disconnects, when the replica shuts down, or after 30 minutes. To continue it,
+/// resend the same request to any replica. Nothing is judged twice.
 #[utoipa::path(
     post, path = "/v1/admin/problems/{problem_id}/gradings", tag = "operators",
-    params(("problem_id" = String, Path, description = "The id that submissions name")),
+    params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
     request_body(content = GradingForm, content_type = "multipart/form-data",
-        description = "The file `hand_ins` is the platform's zip, and the optional file `gradebook` its CSV"),
+        description = "Send the platform's zip as the `hand_ins` file and, optionally, its CSV as the `gradebook` \
+            file"),
     responses(
         (status = 200,
-            description = "Server-sent events, each with a GradingEvent as JSON: the progress every second, and at last \
-                the report or an error. Repeat the request if neither comes, or if the error has `retry_after`",
+            description = "Server-sent events that each contain a GradingEvent as JSON. You get the progress every \
+                second, and finally the report or an error. Retry the request if neither arrives, or if the error \
+                includes `retry_after`",
             body = String, content_type = "text/event-stream"),
-        (status = 404, description = "There is no such problem"),
-        (status = 408, description = "The body paused for too long"),
-        (status = 409, description = "The replica cannot write temporary files"),
-        (status = 413, description = "The body is larger than JUDGE_RELAY_UPLOAD_BYTES"),
-        (status = 415, description = "The body has a Content-Encoding"),
-        (status = 422, description = "The form or the options are refused"),
+        (status = 404, description = "The problem doesn't exist"),
+        (status = 408, description = "The request body stalled for too long"),
+        (status = 409, description = "The replica can't write temporary files"),
+        (status = 413, description = "The body is larger than `JUDGE_RELAY_UPLOAD_BYTES`"),
+        (status = 415, description = "The request has a `Content-Encoding` header"),
+        (status = 422, description = "The form or the options were rejected"),
         (status = 503,
-            description = "PostgreSQL can't be used, or too many gradings are in progress; send it again after \
-                Retry-After"),
+            description = "PostgreSQL is unavailable, or too many gradings are in progress. Retry after the \
+                `Retry-After` delay"),
     ),
 )]
 pub async fn grade(

@@ -49,7 +49,8 @@ const ITEM_FIELDS: &[&str] = &[
 /// A single submission has its key in a header.
 const SINGLE_FIELDS: &[&str] = ITEM_FIELDS.split_at(1).1;
 
-/// A new submission, with a whole request or for an uploaded problem. All its problems are reported at once.
+/// A new submission, either with a complete judge request or for an uploaded problem. All validation errors are
+/// reported together.
 // Used only for the OpenAPI document.
 #[derive(ToSchema)]
 #[serde(untagged)]
@@ -58,46 +59,50 @@ pub enum AnySubmissionBody {
     Source(SourceSubmissionBody),
 }
 
-/// A new submission with a whole request.
+/// A new submission with a complete judge request.
 // Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SubmissionBody {
-    /// The site's id of the problem.
+    /// Your ID for the problem.
     #[schema(min_length = 1, max_length = 128)]
     pub problem_id: String,
-    /// The site's id of the user. One user's many submissions never delay another user's.
+    /// Your ID for the user. A user who makes many submissions never delays another user's submissions.
     #[schema(min_length = 1, max_length = 128)]
     pub user_id: String,
-    /// In which contest or course it counts.
+    /// The contest or course that the submission counts toward.
     pub scope: Option<Scope>,
-    /// The lane to wait in; `contest` for submissions of a contest, else `default`.
+    /// The lane that the submission waits in. The default is `contest` for contest submissions and `default` otherwise.
     pub lane: Option<String>,
-    /// The site's own id of the submission; it comes back in every event.
+    /// Your own ID for the submission. It's included in every event.
     #[schema(min_length = 1, max_length = 128)]
     pub external_id: Option<String>,
-    /// A judge request as heng-controller takes it, without `callbackUrls`.
+    /// A judge request in heng-controller's format, without `callbackUrls`.
     #[schema(value_type = RequestSchema)]
     pub request: Box<RawValue>,
-    /// When the user submitted it, with an offset. The default is now. Only a cutover uses it, and the deadline of the
-    /// results with `trust_submitted_at`.
+    /// When the user made the submission, including a time zone offset. The default is now. It's only used during a
+    /// cutover, and for the results deadline if you set `trust_submitted_at`.
     pub submitted_at: Option<DateTime<Utc>>,
-    /// Overrides the cutover rule. `live` also submits the key of a shadow live; a live key stays live.
+    /// Overrides the cutover rule. If the key belongs to a shadow, `live` also submits it live. A key that's already
+    /// live stays live.
     pub mode: Option<Mode>,
-    /// The user's name, for the dashboard. It is put on one line and cut to 200 characters. A retry may differ in it.
+    /// The user's name, which is shown in the dashboard. It's reduced to one line of up to 200 characters. You can send
+    /// a different value when you retry.
     pub user_name: Option<String>,
-    /// The problem's name, for the dashboard. It is put on one line and cut to 200 characters. A retry may differ in it.
+    /// The problem's name, which is shown in the dashboard. It's reduced to one line of up to 200 characters. You can
+    /// send a different value when you retry.
     pub problem_name: Option<String>,
-    /// The contest's name, for the dashboard. It is put on one line and cut to 200 characters. A retry may differ in it.
+    /// The contest's name, which is shown in the dashboard. It's reduced to one line of up to 200 characters. You can
+    /// send a different value when you retry.
     pub contest_name: Option<String>,
 }
 
-/// Where a submission counts. A scope without a contest and a course is the same as none.
+/// The contest or course that a submission counts toward. A scope that contains neither is the same as no scope.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Scope {
-    /// The site's id of the contest.
+    /// Your ID for the contest.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub contest: Option<String>,
-    /// The site's id of the course.
+    /// Your ID for the course.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub course: Option<String>,
 }
@@ -113,16 +118,16 @@ pub enum AnyBatchBody {
     Mixed(MixedBatchBody),
 }
 
-/// A batch whose items may have either form.
+/// A batch whose items can be in either form.
 // Used only for the OpenAPI document.
 #[derive(ToSchema)]
 pub struct MixedBatchBody {
-    /// 1 to 500 submissions, each answered on its own.
+    /// 1 to 500 submissions. Each one gets its own response.
     #[schema(min_items = 1, max_items = 500)]
     pub items: Vec<AnyBatchItemBody>,
 }
 
-/// One item of a batch, in either form.
+/// One item in a batch, in either form.
 // Used only for the OpenAPI document.
 #[derive(ToSchema)]
 #[serde(untagged)]
@@ -131,20 +136,20 @@ pub enum AnyBatchItemBody {
     Source(SourceBatchItemBody),
 }
 
-/// A batch of submissions with whole requests.
+/// A batch of submissions with complete judge requests.
 // Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct BatchBody {
-    /// 1 to 500 submissions, each answered on its own.
+    /// 1 to 500 submissions. Each one gets its own response.
     #[schema(min_items = 1, max_items = 500)]
     pub items: Vec<BatchItemBody>,
 }
 
-/// One item of a batch.
+/// One item in a batch.
 // Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct BatchItemBody {
-    /// The equivalent of the Idempotency-Key header of a single submission.
+    /// Works like the `Idempotency-Key` header of a single submission.
     #[schema(min_length = 1, max_length = 255)]
     pub idempotency_key: String,
     /// The submission.

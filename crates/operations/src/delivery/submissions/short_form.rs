@@ -22,31 +22,33 @@ use crate::common::fields::Fields;
 /// The fields that take the place of `request`.
 pub(super) const FIELDS: [&str; 5] = ["language", "source", "options", "source_path", "files"];
 
-/// A new submission for an uploaded problem. It is judged by the problem's current version.
+/// A new submission for an uploaded problem. It's judged against the problem's current version.
 // Used only for the OpenAPI document, which adds the fields that both forms have.
 #[derive(ToSchema)]
 pub struct SourceSubmissionBody {
-    /// The program's language, by a name that the judger knows.
+    /// The program's language. Use a name that the judger knows.
     #[schema(min_length = 1, max_length = 64, example = "cpp")]
     pub language: String,
-    /// The program, or the file at which it starts. It may have 256 KiB. With heng-controller it shares 99 KiB with the list of cases.
+    /// The program's source code, or its main file if there are several. It can be up to 256 KiB. With heng-controller,
+    /// the source code and the list of cases are limited to 99 KiB together.
     pub source: String,
-    /// Options of the language, such as Java's `className`: texts, booleans and whole numbers, at most 512 bytes as JSON.
+    /// Language options, such as Java's `className`. The values can be strings, booleans or integers, and the options
+    /// are limited to 512 bytes of JSON.
     #[schema(value_type = Option<Object>)]
     pub options: Option<LanguageOptions>,
-    /// The relative path of `source` among `files`. Without `files`, it has no effect.
+    /// The relative path of `source` alongside `files`. It doesn't have any effect without `files`.
     #[schema(example = "main.cpp")]
     pub source_path: Option<String>,
-    /// The texts of further files, by their relative paths. With `source`, at most 100 files and 256 KiB. Only for C,
-    /// C++, Java, JavaScript and Python.
+    /// The contents of additional files, keyed by relative path. You can send up to 100 files and 256 KiB, including
+    /// `source`. Only C, C++, Java, JavaScript and Python support this.
     pub files: Option<BTreeMap<String, String>>,
 }
 
-/// One item of a batch, for an uploaded problem.
+/// One item in a batch, for an uploaded problem.
 // Used only for the OpenAPI document.
 #[derive(ToSchema)]
 pub struct SourceBatchItemBody {
-    /// The equivalent of the Idempotency-Key header of a single submission.
+    /// Works like the `Idempotency-Key` header of a single submission.
     #[schema(min_length = 1, max_length = 255)]
     pub idempotency_key: String,
     /// The submission.

@@ -16,29 +16,29 @@ use crate::reports::submissions::selection;
 use crate::{Outcome, Session, command};
 
 command! {
-    /// Many submissions.
+    /// A request to act on many submissions.
     #[schema(as = ManyBody)]
     pub struct ChangeMany {
-        /// Which submissions: all given conditions must match; at least one is required.
+        /// The submissions to act on. You must specify at least one condition, and a submission must match all of them.
         pub selection: Selection,
         /// Only show which submissions would be affected.
         pub dry_run: Option<bool>,
-        /// `next` of the previous response.
+        /// The `next` value from the previous response.
         pub after: Option<Uuid>,
     }
 }
 
 command! {
-    /// The exclusion or inclusion of many submissions.
+    /// A request to exclude or include many submissions.
     #[schema(as = ExclusionsBody)]
     pub struct SetManyExcluded {
-        /// Which submissions: all given conditions must match; at least one is required.
+        /// The submissions to act on. You must specify at least one condition, and a submission must match all of them.
         pub selection: Selection,
-        /// Why, in at most 128 characters.
+        /// The reason, in up to 128 characters.
         pub reason: Option<String>,
         /// Only show which submissions would be affected.
         pub dry_run: Option<bool>,
-        /// `next` of the previous answer.
+        /// The `next` value from the previous response.
         pub after: Option<Uuid>,
     }
 }

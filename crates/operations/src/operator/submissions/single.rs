@@ -11,10 +11,10 @@ use crate::common::command::Input;
 use crate::{Outcome, Session, command, done};
 
 command! {
-    /// The exclusion or inclusion of one submission.
+    /// A request to exclude or include one submission.
     #[schema(as = ExclusionBody)]
     pub struct SetExcluded {
-        /// Why, in at most 128 characters.
+        /// The reason, in up to 128 characters.
         pub reason: Option<String>,
     }
 }

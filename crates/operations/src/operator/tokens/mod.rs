@@ -26,7 +26,7 @@ pub const ENVIRONMENT_ADMIN: &str = "environment-admin";
 command! {
     /// A new token.
     pub struct NewToken {
-        /// The name shown in lists and in the audit log; unique among live tokens.
+        /// The name that's shown in lists and in the audit log. It must be unique among live tokens.
         #[schema(min_length = 1, max_length = 128)]
         pub name: String,
         /// The token's tenant.
@@ -34,20 +34,21 @@ command! {
         pub tenant: String,
         /// The token's role.
         pub role: Role,
-        /// May it control the lanes and actors that all tenants share? Left out: operators and administrators may while only one tenant exists.
+        /// Whether the token can control the lanes and actors, which all tenants share. If you leave this out, operator
+        /// and admin tokens get this permission as long as there's only one tenant.
         pub shared_controls: Option<bool>,
-        /// When it expires; left out: never.
+        /// When the token expires. By default, it never does.
         pub expires_at: Option<DateTime<Utc>>,
     }
 }
 
 command! {
-    /// The settings of a token. In a request, what is left out stays as it is.
+    /// A token's settings. Any fields that you leave out of a request stay unchanged.
     #[derive(serde::Serialize)]
     pub struct TokenSettings {
-        /// May it control the lanes and actors that all tenants share?
+        /// Whether the token can control the lanes and actors, which all tenants share.
         pub shared_controls: Option<bool>,
-        /// When it expires; null: never.
+        /// When the token expires, or null if it never does.
         #[schema(value_type = Option<DateTime<Utc>>)]
         pub expires_at: Nullable<DateTime<Utc>>,
     }

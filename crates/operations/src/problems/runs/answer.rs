@@ -13,24 +13,24 @@ use uuid::Uuid;
 use crate::common::redaction::{Clearance, Redact};
 use crate::reports::submissions::details::Details;
 
-/// A run. It can be read for ten minutes after its end.
+/// A run. You can read it for ten minutes after it ends.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Run {
     pub id: Uuid,
     pub state: RunState,
     pub created_at: DateTime<Utc>,
-    /// Once it has finished: `accepted`, or the verdict of the first case that is not.
+    /// Once the run has finished, this is `accepted` or the verdict of the first case that wasn't accepted.
     #[schema(value_type = Option<String>, required, example = "accepted")]
     pub verdict: Option<OrUnknown<Verdict>>,
     /// The compiler's output.
     #[schema(required)]
     pub compile_message: Option<String>,
-    /// Once it has finished: one for each input.
+    /// Once the run has finished, this contains one case for each input.
     pub cases: Vec<RunCase>,
-    /// Why it has failed.
+    /// Why the run failed.
     #[schema(required)]
     pub failure: Option<RunFailure>,
-    /// Why the problem's checker, interactor or driver failed. For operators only.
+    /// Why the problem's checker, interactor or driver failed. Only operators can see this.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub checker_failure: Option<CheckerFailure>,
@@ -39,7 +39,8 @@ pub struct Run {
     pub details: Details,
 }
 
-/// A run has `finished` with any verdict. It has `failed` if it was cancelled, or the service could not get one.
+/// The state of a run. A run is `finished` once it has a verdict of any kind. It's `failed` if it was canceled or the
+/// service couldn't get a verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RunState {
@@ -67,47 +68,48 @@ impl RunState {
 /// What the program did with one input.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct RunCase {
-    /// The sample's name, or the input's number from 1.
+    /// The sample's name, or the number of the input, starting at 1.
     pub name: String,
-    /// Without an expected output, `accepted` means that the program ended with code 0 within the limits.
+    /// If the case doesn't have an expected output, `accepted` means that the program exited with code 0 and stayed
+    /// within the limits.
     #[schema(value_type = String, example = "accepted")]
     pub verdict: &'static str,
     /// The first 2 KiB of the input.
     pub input: Excerpt,
     /// The first 2 KiB of the expected output.
     pub expected: Option<Excerpt>,
-    /// The first 64 KiB of the output. Empty beside an interactor.
+    /// The first 64 KiB of the output. Empty if the program ran with an interactor.
     pub output: Excerpt,
     /// The last 64 KiB of the error output.
     pub error_output: Excerpt,
-    /// Null if a signal or a limit ended the program, or if it did not compile.
+    /// The exit code. Null if a signal or a limit stopped the program, or if it didn't compile.
     pub exit_code: Option<i32>,
-    /// The name of the signal that ended the program.
+    /// The name of the signal that stopped the program.
     pub signal: Option<String>,
-    /// The limit that ended the program.
+    /// The limit that stopped the program.
     pub limit: Option<ExceededLimit>,
-    /// Null unless a comparison rejected the output.
+    /// Null unless the output comparison rejected the output.
     pub difference: Option<Difference>,
-    /// The message of the judger or the checker.
+    /// The message from the judger or the checker.
     pub message: Option<String>,
     /// What an ICPC validator wrote to `teammessage.txt`, up to 1 KiB.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub team_message: Option<String>,
-    /// CPU time.
+    /// The CPU time.
     pub time_ms: u64,
     pub wall_time_ms: u64,
     pub memory_bytes: u64,
 }
 
-/// Why a run has no verdict. A new run may succeed.
+/// Why a run didn't get a verdict. A new run may succeed.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct RunFailure {
-    /// `expired`, `cancelled`, `problem_deleted`, `language_failing`, `test_data_failing`, or the cause for which a
-    /// submission would have been parked.
+    /// `expired`, `cancelled`, `problem_deleted`, `language_failing`, `test_data_failing`, or the cause that would have
+    /// parked a submission.
     pub cause: String,
     pub reason: String,
-    /// The error text; null except for operators.
+    /// The error message. Null unless you're an operator.
     pub detail: Option<String>,
 }
 

@@ -21,46 +21,48 @@ command! {
     /// A program to run.
     #[schema(as = RunBody)]
     pub struct StartRun {
-        /// The program's language, by a name that the judger knows.
+        /// The program's language. Use a name that the judger knows.
         #[schema(example = "python")]
         pub language: String,
-        /// The program, or the file at which it starts; at most 256 KiB.
+        /// The program's source code, or its main file if there are several. It can be up to 256 KiB.
         pub source: String,
-        /// Options of the language, as in a submission.
+        /// Language options, as in a submission.
         #[schema(value_type = Option<Object>)]
         pub options: Option<Box<RawValue>>,
-        /// At most 256 KiB together. By default the problem's first 10 samples, or without a problem one empty input.
+        /// The cases to run, up to 256 KiB in total. The default is the problem's first 10 samples or, if you don't
+        /// specify a problem, one empty input.
         #[schema(min_items = 1, max_items = 10)]
         pub cases: Option<Vec<RunInput>>,
-        /// An uploaded problem, whose current version gives the samples, limits and comparison.
+        /// An uploaded problem. The run uses the samples, limits and output comparison of its current version.
         pub problem_id: Option<String>,
-        /// Who has asked for it. Users take turns, and each may have 5 unfinished runs.
+        /// The user who requested the run. Users take turns, and each user can have up to 5 unfinished runs.
         pub user_id: Option<String>,
-        /// Instead of `cases`: the numbers of public cases of the problem, from 1. They run in the problem's order.
+        /// The numbers of the problem's public cases to run, starting at 1. Use this instead of `cases`. The cases run
+        /// in the problem's order.
         #[schema(min_items = 1, max_items = 10)]
         pub case_numbers: Option<Vec<usize>>,
-        /// Keep `cases` byte for byte. Otherwise they lose a byte order mark, and CRLF becomes LF, as in an upload.
-        /// By default the option of the problem's upload, or false.
+        /// Keep `cases` byte for byte. Otherwise, byte order marks are removed and CRLF is converted to LF, as in an
+        /// upload. The default is the option that the problem was uploaded with, or false.
         pub keep_bytes: Option<bool>,
-        /// The CPU time for each case. By default the problem's, or 2000.
+        /// The CPU time limit for each case. The default is the problem's limit, or 2000 without a problem.
         #[schema(minimum = 200, maximum = 10_000)]
         pub time_limit_ms: Option<i32>,
-        /// By default the problem's, or 256.
+        /// The memory limit. The default is the problem's limit, or 256 without a problem.
         #[schema(minimum = 4, maximum = 1_024)]
         pub memory_limit_mib: Option<i32>,
-        /// The relative path of `source` among `files`. Without `files`, it has no effect.
+        /// The relative path of `source` alongside `files`. It doesn't have any effect without `files`.
         pub source_path: Option<String>,
-        /// The texts of further files by their relative paths, as in a submission.
+        /// The contents of additional files, keyed by relative path, as in a submission.
         pub files: Option<BTreeMap<String, String>>,
     }
 }
 
 command! {
-    /// One input of a run.
+    /// One input for a run.
     pub struct RunInput {
         /// The standard input.
         pub input: String,
-        /// Without it, any output is accepted.
+        /// The expected output. If you leave it out, any output is accepted.
         pub expected_output: Option<String>,
     }
 }

@@ -32,11 +32,11 @@ const START_MS: u32 = 2_000;
 /// These languages have no compiler. The judger checks the syntax of a program that fails.
 const SCRIPT_LANGUAGES: [&str; 3] = ["javascript", "pypy", "python"];
 
-/// A checker or interactor that does not compile, or has a syntax error.
+/// A checker or interactor that doesn't compile or has a syntax error.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct CompileFailure {
     pub program: ProblemProgram,
-    /// The compiler's message, with the author's file names and lines.
+    /// The compiler's message, with the author's file names and line numbers.
     pub message: String,
 }
 

@@ -30,18 +30,20 @@ pub const DEFAULT_LANE: &str = "rejudge";
 pub const DEFAULT_TIMEOUT_SECONDS: i32 = 3_600;
 
 command! {
-    /// How a problem is verified.
+    /// The options for verifying a problem.
     #[schema(as = VerificationBody)]
     pub struct StartVerification {
-        /// Only compile the checker and the interactor, and give the checker an empty output. Judge no solution.
+        /// Only compile the checker and the interactor, and run the checker on an empty output. Don't judge any
+        /// solutions.
         pub checker_only: Option<bool>,
-        /// If the time limit is a guess, derive one also where the package has no rule for that, as with pairs.
+        /// If the time limit is a guess, derive one even if the package doesn't have a rule for doing so, as is the
+        /// case with pairs.
         pub derive_time_limit: Option<bool>,
-        /// Run all solutions in Python with PyPy.
+        /// Run all Python solutions with PyPy.
         pub pypy: Option<bool>,
-        /// The lane in which the solutions wait; `rejudge` by default.
+        /// The lane that the solutions wait in. The default is `rejudge`.
         pub lane: Option<String>,
-        /// Solutions that have no verdict after this time get none; 3600 by default.
+        /// Give up on any solutions that don't have a verdict after this many seconds. The default is 3600.
         #[schema(minimum = 0)]
         pub timeout_seconds: Option<i32>,
     }

@@ -18,7 +18,7 @@ const NO_SECOND_PASS: &str = "the verification fails, because no accepted soluti
                               validator never wrote nextpass.in, so wrong programs could pass; check whether it needs \
                               a macro such as DOMJUDGE";
 
-/// The progress and the result of verifying one version of a problem.
+/// The progress and result of verifying one version of a problem.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Verification {
     pub id: Uuid,
@@ -26,29 +26,30 @@ pub struct Verification {
     pub version: i32,
     pub checker_only: bool,
     pub started_at: DateTime<Utc>,
-    /// Until then, the other fields can change.
+    /// Whether the verification has finished. Until it has, the other fields can change.
     pub finished: bool,
-    /// The solutions that have been judged, or will get no verdict.
+    /// The solutions that have been judged or that won't get a verdict.
     pub solutions: Vec<Trial>,
-    /// The solutions that are still to be judged, or were so when the verification was stopped.
+    /// The solutions that are still waiting to be judged, or that were waiting when the verification was stopped.
     pub waiting: Vec<WaitingSolution>,
     pub skipped: Vec<SkippedSolution>,
-    /// With `checker_only`: the programs that do not compile.
+    /// With `checker_only`, the programs that don't compile.
     pub compile_failures: Vec<CompileFailure>,
-    /// Of the accepted solutions, the one that comes closest to its time limit.
+    /// The accepted solution that comes closest to its time limit.
     pub slowest_accepted: Option<Trial>,
-    /// The limit that follows from the accepted solutions. The others are judged with it.
+    /// The time limit derived from the accepted solutions. The other solutions are judged with this limit.
     pub derived_time_limit_ms: Option<u32>,
     pub warnings: Vec<String>,
-    /// It has finished, there are solutions, and all agree. In a multi-pass problem, an accepted solution must also
-    /// have reached a second pass. With `checker_only`: all programs have compiled.
+    /// True if the verification has finished, there's at least one solution, and `agrees` is true for all of them. In a
+    /// multi-pass problem, an accepted solution must also have reached a second pass. With `checker_only`, it's true if
+    /// all the programs compiled.
     pub passed: bool,
     /// Whether it tries to derive a time limit.
     #[serde(skip)]
     pub derives_time_limit: bool,
 }
 
-/// A solution that has no result yet.
+/// A solution that doesn't have a result yet.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct WaitingSolution {
     pub path: String,

@@ -16,33 +16,34 @@ use crate::reports::submissions::current_status::current_status;
 use crate::reports::submissions::details::ReportedCase;
 use crate::{OperationError, Outcome, Session};
 
-/// What became of one solution.
+/// The result for one solution.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = VerifiedSolution)]
 pub struct Trial {
     pub path: String,
     pub language: String,
     pub expected: Label,
-    /// The verdict of `failing_case`, whatever order of verdicts the tenant has. Null if the judge gave none.
+    /// The verdict of `failing_case`, regardless of the tenant's verdict order. Null if the judge didn't return a
+    /// verdict.
     #[schema(value_type = Option<String>, example = "accepted")]
     pub verdict: Option<Verdict>,
-    /// Null for a pass-fail problem, as is the maximum.
+    /// The score. For a pass-fail problem, both this and the maximum score are null.
     #[schema(value_type = Option<f64>)]
     pub score: Option<Points>,
     #[schema(value_type = Option<f64>)]
     pub max_score: Option<Points>,
     pub agrees: bool,
-    /// The first failing case. For a wrong solution of a legacy ICPC package, it's the first of the worst failures.
+    /// The first failing case. For a wrong solution in a legacy ICPC package, it's the first of the worst failures.
     pub failing_case: Option<String>,
-    /// The longest time of a case.
+    /// The time taken by the slowest case.
     pub time_ms: Option<i64>,
-    /// For the solution's language.
+    /// The time limit for the solution's language.
     pub time_limit_ms: u32,
-    /// The message of the compiler or of the failing case, or why there is no verdict.
+    /// The message from the compiler or the failing case, or the reason why there isn't a verdict.
     pub message: Option<String>,
     /// The end of what the solution wrote to standard error in the failing case.
     pub error_output: Option<String>,
-    /// The shadow, for `submissions show`.
+    /// The ID of the shadow submission, which you can pass to `submissions show`.
     #[schema(value_type = Uuid)]
     pub submission_id: SubmissionId,
 }

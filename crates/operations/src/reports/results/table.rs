@@ -11,16 +11,17 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-/// A page of the table of users by problems.
+/// A page of the results table, which has a row for each user and a column for each problem.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct ResultTable {
-    /// The problems in which a user of this page has a cell.
+    /// The problems for which at least one user on this page has a cell.
     pub problems: Vec<ResultProblem>,
-    /// One row for each user, by id. A short or empty page can still have a next one.
+    /// One row for each user, sorted by ID. A short or empty page doesn't mean you've reached the end.
     pub items: Vec<ResultRow>,
-    /// The value of `after` for the next page; null on the last one.
+    /// Pass this as `after` to get the next page. Null on the last page.
     pub next: Option<String>,
-    /// How many submissions the deadline `to` leaves out, also of users without a row. Add up all pages.
+    /// The number of submissions that were left out because of the `to` deadline, including those from users who don't
+    /// have a row. To get the total, add up the values from all pages.
     pub late_submissions: i64,
 }
 
@@ -32,12 +33,12 @@ pub enum RowOrder {
     Points,
 }
 
-/// A column of the results.
+/// A column of the results table.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct ResultProblem {
     pub problem_id: String,
     pub problem_name: Option<String>,
-    /// The command that updates the problem's `outdated` cells; null if this page has none.
+    /// The command that updates the problem's `outdated` cells. Null if there aren't any on this page.
     pub rejudge_command: Option<String>,
 }
 
@@ -48,44 +49,45 @@ pub struct ResultRow {
     pub user_name: Option<String>,
     /// The number of solved problems.
     pub solved: usize,
-    /// The sum of the best scores; null if no cell has a score.
+    /// The sum of the user's best scores. Null if none of the cells has a score.
     #[schema(value_type = Option<f64>)]
     pub score: Option<Points>,
-    /// Whether a cell can still change, because a submission waits for a verdict.
+    /// Whether a cell can still change because a submission is waiting for a verdict.
     pub unjudged: bool,
-    /// How many of the user's verdicts in this scope retention has deleted. If any, the attempts are unknown, and
-    /// cells that had neither a score nor an accepted submission may be missing.
+    /// The number of the user's verdicts in this scope that retention has deleted. If it isn't 0, the number of
+    /// attempts is unknown, and cells that had neither a score nor an accepted submission may be missing.
     pub expired_submissions: i64,
-    /// By problem id.
+    /// The user's cells, keyed by problem ID.
     pub cells: BTreeMap<String, ResultCell>,
 }
 
-/// What a user has reached in one problem.
+/// A user's result for one problem.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct ResultCell {
-    /// Whether a submission is accepted.
+    /// Whether the user has an accepted submission.
     pub solved: bool,
-    /// When the first accepted one was submitted.
+    /// When the first accepted submission was made.
     pub solved_at: Option<DateTime<Utc>>,
-    /// The best score; null for a pass-fail problem.
+    /// The best score, or null for a pass-fail problem.
     #[schema(value_type = Option<f64>)]
     pub score: Option<Points>,
     pub max_score: Option<f64>,
-    /// The earliest submission with the best score. For a pass-fail problem the earliest accepted one, or null. For
-    /// a folder's hand-in with 0 points, its last try.
+    /// The earliest submission with the best score. For a pass-fail problem, it's the earliest accepted submission, or
+    /// null if there isn't one. For a hand-in that was graded from a folder and earned 0 points, it's the last try.
     pub submission_id: Option<Uuid>,
-    /// When that was submitted.
+    /// When that submission was made.
     pub submitted_at: Option<DateTime<Utc>>,
     /// Whether retention has deleted that submission. Its result still counts.
     pub expired: bool,
-    /// The judged submissions before that one, or all if there is none, without compile errors. Null if the row has
-    /// `expired_submissions`.
+    /// The number of judged submissions before that one, or of all judged submissions if `submission_id` is null.
+    /// Compile errors aren't counted. Null if the row has `expired_submissions`.
     pub attempts: Option<i64>,
-    /// Whether a submission is pending, judging or parked, also in a rejudge.
+    /// Whether any submission is pending, judging or parked, including during a rejudge.
     pub unjudged: bool,
-    /// Whether a submission has its verdict from an older version of the problem, so a rejudge may change the cell.
+    /// Whether any submission got its verdict from an older version of the problem, in which case a rejudge may change
+    /// the cell.
     pub outdated: bool,
-    /// The newest submission; null if it has expired.
+    /// The newest submission, or null if it has expired.
     pub last_submission_id: Option<Uuid>,
 }
 

@@ -8,20 +8,21 @@ use super::{Harm, NoticeCode, StatusText, Subject};
 use crate::common::phrase::{Argument, Phrase, Text};
 use crate::delivery::database_disk;
 
-/// A fault that an operator should know about.
+/// A notice about something that an operator should know.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = Problem)]
 pub struct Notice {
-    /// True if verdicts, events or data are at risk, so an operator should act now.
+    /// True if verdicts, events or data are at risk, which means that an operator should act now.
     pub urgent: bool,
     /// The description.
     pub text: String,
     /// The recommended action.
     pub advice: String,
-    /// Names the kind of fault for programs, such as `data_loss`, `lane_paused` or `redis_full`. It is stable.
+    /// Identifies the kind of notice, such as `data_loss`, `lane_paused` or `redis_full`. The value is stable, so your
+    /// code can rely on it.
     #[schema(value_type = String)]
     pub code: NoticeCode,
-    /// The error of the store; only for the environment's administrator.
+    /// The error message from the store. Only the environment's administrator can see this.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,
     /// The source of `text`, for other languages.

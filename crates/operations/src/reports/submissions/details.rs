@@ -8,13 +8,13 @@ use utoipa::ToSchema;
 
 use super::judgings::case_result;
 
-/// Cases, explanations and compiler message of one verdict.
+/// The cases, explanations and compiler message of one verdict.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, ToSchema)]
 #[schema(as = VerdictDetails)]
 pub struct Details {
     /// The test cases.
     pub cases: Vec<ReportedCase>,
-    /// The compiler's output for the user's program; null for viewers.
+    /// The compiler's output for the user's program. Null for viewers.
     pub compile_message: Option<String>,
     /// What the program did in up to ten failing cases. Secret cases are left out.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -78,41 +78,41 @@ impl Details {
     }
 }
 
-/// A case as the judge reported it. Missing fields and fields of the wrong type are null.
+/// A case as the judge reported it. Fields that were missing or had the wrong type are null.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ReportedCase {
     /// The judge's own name for the result.
     #[schema(example = "WrongAnswer")]
     pub kind: Option<String>,
-    /// Milliseconds.
+    /// The time in milliseconds.
     #[schema(value_type = Option<f64>)]
     pub time: Option<serde_json::Number>,
-    /// Bytes.
+    /// The memory in bytes.
     #[schema(value_type = Option<f64>)]
     pub memory: Option<serde_json::Number>,
     /// The judge's message.
     pub extra_message: Option<String>,
-    /// What an ICPC validator wrote to `teammessage.txt`, up to 1 KiB. For a secret case, only operators get it.
+    /// What an ICPC validator wrote to `teammessage.txt`, up to 1 KiB. For a secret case, only operators can see it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub team_message: Option<String>,
-    /// Whether contestants may see `teamMessage`. It's present whenever that message is.
+    /// Whether contestants are allowed to see `teamMessage`. This field is present whenever that message is.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub team_message_public: Option<bool>,
-    /// Its name. It is left out only if heng-controller or an older judger has judged the long form.
+    /// The case's name. It's left out only if heng-controller or an older judger judged a submission in the long form.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub name: Option<String>,
-    /// The result, spelt like the verdict of a submission; or `not_run` or `system_error`.
+    /// The case's result. It uses the same names as a submission's verdict, plus `not_run` and `system_error`.
     #[schema(value_type = String, example = "wrong_answer")]
     pub verdict: &'static str,
     /// The wall time in milliseconds, if the judge reports it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub wall_time: Option<u64>,
-    /// The limit that ended the program, if one did.
+    /// The limit that stopped the program, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub limit: Option<ExceededLimit>,

@@ -16,18 +16,18 @@ use uuid::Uuid;
 
 use crate::{OperationError, Outcome, Session};
 
-/// One generation of a submission. What retention has deleted is null or empty.
+/// One generation of a submission. Anything that retention has deleted is null or empty.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Judging {
-    /// 1 for the first judging; each rejudge has a higher number.
+    /// The generation, which is 1 for the first judging and goes up with each rejudge.
     pub generation: i32,
-    /// A state of a submission, or `overtaken` if a rejudge replaced it before its verdict.
+    /// One of the submission states, or `overtaken` if a rejudge replaced this judging before it got a verdict.
     #[schema(value_type = Option<String>)]
     pub state: Option<OrUnknown<JudgingState>>,
     /// Its verdict, if it got one.
     #[schema(value_type = Option<String>)]
     pub verdict: Option<OrUnknown<Verdict>>,
-    /// Its points, if the problem had any.
+    /// Its score, if the problem awarded points.
     #[schema(value_type = Option<f64>)]
     pub score: Option<Points>,
     /// Whether its verdict is the submission's current one.
@@ -36,27 +36,27 @@ pub struct Judging {
     pub started_at: Option<DateTime<Utc>>,
     /// When its verdict was applied.
     pub judged_at: Option<DateTime<Utc>>,
-    /// The result of each case: a verdict, `not_run` or `system_error`. Empty for a report above 1 MiB.
+    /// The result of each case: a verdict, `not_run` or `system_error`. Empty if the report is larger than 1 MiB.
     pub cases: Vec<String>,
-    /// The limit of processor time for each case.
+    /// The CPU time limit for each case.
     pub time_limit_ms: Option<i64>,
-    /// The limit of memory for each case.
+    /// The memory limit for each case.
     pub memory_limit_bytes: Option<i64>,
-    /// For an uploaded problem: the number of the version.
+    /// For an uploaded problem, the version number.
     pub problem_version: Option<i32>,
-    /// The id of that version.
+    /// The ID of that version.
     pub problem_version_id: Option<Uuid>,
-    /// Whether its rejudge had a patch. Later judgings keep the changes.
+    /// Whether this rejudge used a patch. Later judgings keep the patch's changes.
     pub is_patched: bool,
     /// The parts of the request that the patch replaced, such as `test` or `judge.user.limit.runtime.cpuTime`.
     pub patch_parts: Vec<String>,
-    /// Who ordered the rejudge. Null for the first judging, and for one that a redrive started.
+    /// Who requested the rejudge. Null for the first judging, and for a judging that was started by a redrive.
     pub ordered_by: Option<String>,
     /// The reason given for the rejudge.
     pub reason: Option<String>,
-    /// The rejudge batch; null for a single rejudge.
+    /// The rejudge batch, or null for a single rejudge.
     pub batch_id: Option<Uuid>,
-    /// If the batch compared first: who applied its verdicts.
+    /// If the batch was a comparison, who applied its verdicts.
     pub applied_by: Option<String>,
 }
 

@@ -12,50 +12,50 @@ use uuid::Uuid;
 
 use crate::delivery::submissions::body::Scope;
 
-/// A submission as lists show it.
+/// A submission as it appears in lists.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SubmissionSummary {
-    /// Its id.
+    /// Its ID.
     pub id: Uuid,
-    /// The id assigned by the online judge.
+    /// Your own ID for the submission.
     pub external_id: Option<String>,
     /// The user who submitted it.
     pub user_id: String,
     /// The problem.
     pub problem_id: String,
-    /// In which contest or course it counts.
+    /// The contest or course that the submission counts toward.
     pub scope: Scope,
-    /// The latest display name of the user.
+    /// The user's most recent display name.
     pub user_name: Option<String>,
-    /// The latest display name of the problem.
+    /// The problem's most recent display name.
     pub problem_name: Option<String>,
-    /// The latest display name of the contest.
+    /// The contest's most recent display name.
     pub contest_name: Option<String>,
     /// Its lane.
     pub lane: String,
-    /// pending, judging, judged, parked or cancelled.
+    /// `pending`, `judging`, `judged`, `parked` or `cancelled`.
     #[schema(value_type = String, example = "judged")]
     pub state: OrUnknown<State>,
-    /// The current generation; a rejudge increments it.
+    /// The current generation, which goes up with each rejudge.
     pub generation: i32,
-    /// The current verdict. During a rejudge it belongs to an older generation.
+    /// The current verdict. During a rejudge, it's the verdict from an earlier generation.
     #[schema(value_type = Option<String>, example = "accepted")]
     pub verdict: Option<OrUnknown<Verdict>>,
     /// The generation of the current verdict.
     pub verdict_generation: Option<i32>,
-    /// Longest time of a case, milliseconds.
+    /// The time taken by the slowest case, in milliseconds.
     pub time_max_ms: Option<i64>,
-    /// Time of all cases together, milliseconds.
+    /// The total time taken by all cases, in milliseconds.
     pub time_total_ms: Option<i64>,
-    /// Most memory of a case, bytes.
+    /// The peak memory use of any case, in bytes.
     pub memory_max_bytes: Option<i64>,
-    /// The points of the current verdict. This and the next two fields are null for a pass-fail problem.
+    /// The score of the current verdict. For a pass-fail problem, `score`, `max_score` and `groups` are null.
     #[schema(value_type = Option<f64>)]
     pub score: Option<Points>,
-    /// The points that the problem had for that verdict.
+    /// The problem's maximum score for that verdict.
     #[schema(value_type = Option<f64>)]
     pub max_score: Option<Points>,
-    /// The points in each group of cases.
+    /// The points earned in each group of cases.
     pub groups: Option<Vec<GroupScore>>,
     /// When it was submitted.
     pub created_at: DateTime<Utc>,
@@ -63,7 +63,8 @@ pub struct SubmissionSummary {
     pub updated_at: DateTime<Utc>,
     /// When the current verdict was applied.
     pub judged_at: Option<DateTime<Utc>>,
-    /// Since when it is excluded from the counters and from first to solve; null: it is not.
+    /// When the submission was excluded, or null if it isn't excluded. An excluded submission doesn't affect the
+    /// counters or who was first to solve the problem.
     pub excluded_at: Option<DateTime<Utc>>,
     /// The reason that the operator gave for the exclusion.
     pub exclusion_reason: Option<String>,

@@ -87,21 +87,26 @@ fn scalar(rules: &[Rule]) -> Value {
 /// The name of a field's schema, should it be an object, and what the field means.
 fn described(name: &'static str) -> (&'static str, &'static str) {
     match name {
-        "data" => ("JudgeFile", "An archive with the test data."),
+        "data" => ("JudgeFile", "An archive that contains the test data."),
         "file" | "source" => ("JudgeFile", ""),
-        "dynamicFiles" => ("JudgeDynamicFile", "Single files that cases can name."),
+        "dynamicFiles" => ("JudgeDynamicFile", "Individual files that cases can refer to."),
         "judge" => ("JudgePrograms", ""),
         "user" => ("JudgeExecutable", "The submitted program."),
         "spj" => ("JudgeExecutable", "The special judge, which checks the output."),
-        "interactor" => ("JudgeExecutable", "The program that talks with the submitted one."),
+        "interactor" => ("JudgeExecutable", "The program that talks to the submitted program."),
         "environment" => ("JudgeEnvironment", ""),
         "limit" => ("JudgeLimits", ""),
-        "runtime" => ("JudgeRuntimeLimits", "Limits for each case: `cpuTime` in milliseconds, the others in bytes."),
-        "compiler" => ("JudgeCompilerLimits", "`cpuTime` in milliseconds, the others in bytes."),
+        "runtime" => (
+            "JudgeRuntimeLimits",
+            "The limits for each case. `cpuTime` is in milliseconds, and the others are in bytes.",
+        ),
+        "compiler" => {
+            ("JudgeCompilerLimits", "The compiler's limits. `cpuTime` is in milliseconds, and the others are in bytes.")
+        }
         "test" => ("JudgeTest", ""),
         "cases" => ("JudgeCase", "The file names of each case's input and expected output."),
         "policy" => (name, "`fuse` stops at the first case that fails."),
-        "options" => (name, "Options of the language, passed to the judge. Numbers must be whole."),
+        "options" => (name, "Language options that are passed to the judge. Numbers must be integers."),
         _ => (name, ""),
     }
 }

@@ -9,14 +9,14 @@ use utoipa::ToSchema;
 
 use super::super::json::{Value, parse};
 
-/// A flaw of a request that was accepted. The judge will fail on it, or ignore a part of it.
+/// A flaw in a request that was accepted anyway. The judge will either fail on the request or ignore part of it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = RequestWarning)]
 pub struct Warning {
-    /// A JSON path into the submission. A flaw that repeats is named at its first place only.
+    /// A JSON path into the submission. If the same flaw occurs more than once, only the first place is reported.
     #[schema(example = "$.request.test.cases")]
     pub path: String,
-    /// What is wrong, and how to correct it. It quotes nothing of the request.
+    /// What's wrong and how to fix it. The message doesn't quote anything from the request.
     pub message: String,
 }
 

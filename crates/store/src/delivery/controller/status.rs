@@ -25,7 +25,7 @@ use crate::{Pool, StoreResult};
 /// Without a report, no worker is assumed when nothing runs and a job has waited this long.
 const NO_JUDGER_AFTER: Duration = Duration::from_secs(30);
 
-/// What is known of the judge and the workers behind it.
+/// What's known about the judge and its workers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct ControllerStatus {
     /// The database's time when this was read.
@@ -33,39 +33,45 @@ pub struct ControllerStatus {
     pub now: DateTime<Utc>,
     /// Its state.
     pub state: Availability,
-    /// Since when it has been unavailable; null while it is available.
+    /// When the judge became unavailable. Null while it's available.
     pub since: Option<DateTime<Utc>>,
-    /// Why it is not available, and what to do. Only the environment's administrator sees error texts here.
+    /// Why the judge isn't available and what to do about it. Only the environment's administrator sees error messages
+    /// here.
     pub cause: Option<String>,
-    /// The cause without error texts.
+    /// The cause, without any error messages.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub summary: Option<String>,
-    /// When a callback last arrived; null: never.
+    /// When the last callback arrived, or null if none ever has.
     pub last_heard_at: Option<DateTime<Utc>>,
-    /// Since when the workers have failed every job; null while they work.
+    /// When the workers started failing every job. Null while they're working.
     pub failing_since: Option<DateTime<Utc>>,
-    /// Different submissions that ended in a system error since a verdict last came; not counted beyond `JUDGE_RELAY_STREAK_MAX`.
+    /// The number of different submissions that have ended in a system error since the last verdict. Counting stops at
+    /// `JUDGE_RELAY_STREAK_MAX`.
     pub failing: usize,
-    /// Submissions that failed by the workers' fault and wait for their retry; counted up to 100,000.
+    /// The number of submissions that failed because of the workers and are waiting to be retried. Counting stops at
+    /// 100,000.
     pub held: i64,
-    /// Several problems ended in system errors within the last minute: at least one worker is broken.
+    /// True if several problems ended in system errors within the last minute, which means that at least one worker is
+    /// broken.
     pub judgers_at_fault: bool,
     /// Of all tenants, so callers see them only as problems of their own status.
     #[serde(skip)]
     pub failed_checkers: Vec<FailedChecker>,
-    /// No worker is connected, or no sandbox works. Without a status of the judge: nothing runs, and a job has not started after 30 s.
+    /// True if there isn't a connected worker or a working sandbox. If the judge's status isn't available, it's true
+    /// when nothing is running and a job hasn't started after 30 seconds.
     pub no_judger: bool,
-    /// Finishes arrive without updates, so only `JUDGE_RELAY_IN_FLIGHT_CAP` limits the judge's queue.
+    /// True if result callbacks are arriving without updates. In that case, only `JUDGE_RELAY_IN_FLIGHT_CAP` limits the
+    /// judge's queue.
     pub updates_missing: bool,
-    /// Jobs that were sent and have not started.
+    /// The number of jobs that were sent but haven't started.
     pub unstarted: usize,
-    /// The judger's sandboxes, or heng-controller's workers. Null without a current status, like the next two fields; heng-controller gives it only to
-    /// the observer key.
+    /// The judger's sandboxes or heng-controller's workers. Without a current status from the judge, `judgers`,
+    /// `queued` and `undelivered` are null. heng-controller only reports its status to the observer key.
     pub judgers: Option<Vec<Judger>>,
     /// Callers see it as a problem of the status.
     #[serde(skip)]
     pub lost_judgers: Option<LostJudgers>,
-    /// Jobs in the judge's queue, of all its clients.
+    /// The number of jobs in the judge's queue, from all of its clients.
     pub queued: Option<usize>,
     /// The judger's busy slots mostly wait for test data or outputs.
     #[serde(skip)]
@@ -73,17 +79,17 @@ pub struct ControllerStatus {
     /// Jobs that wait beside a free slot, because the judger's link to the sandboxes is full.
     #[serde(skip)]
     pub jobs_awaiting_link: usize,
-    /// Jobs that neither wait nor run: undelivered results and lost jobs.
+    /// The number of jobs that are neither waiting nor running. These are undelivered results and lost jobs.
     pub undelivered: Option<usize>,
-    /// More than 20 of these, for a minute.
+    /// True if `undelivered` has been above 20 for a minute.
     pub undelivered_pile_up: bool,
-    /// Why the judge's status cannot be read.
+    /// Why the judge's status can't be read.
     pub observer_error: Option<String>,
-    /// The sandboxes of `judge-relay judger`. Null with heng-controller, or without a current status. Only the environment's
-    /// administrator sees error texts here.
+    /// The sandboxes of `judge-relay judger`. Null with heng-controller, or if there isn't a current status. Only the
+    /// environment's administrator sees error messages here.
     pub sandboxes: Option<Vec<SandboxStatus>>,
-    /// Further `judge-relay judger`s that could do all that the active one does. Null with heng-controller, or
-    /// without a current status.
+    /// The number of additional `judge-relay judger` processes that could do everything that the active one does. Null
+    /// with heng-controller, or if there isn't a current status.
     pub standbys: Option<usize>,
     /// Callers see it as a problem of the status.
     #[serde(skip)]
@@ -103,9 +109,9 @@ pub struct ControllerStatus {
     /// Whether submissions wait for them.
     #[serde(skip)]
     pub has_deferred_jobs: bool,
-    /// Several `judge-relay judger`s get jobs, because they share an address.
+    /// True if several `judge-relay judger` processes are getting jobs because they share an address.
     pub different_judgers: bool,
-    /// The number of jobs that wait for a sandbox with their language, by language.
+    /// For each language, the number of jobs that are waiting for a sandbox that supports it.
     pub waiting_languages: BTreeMap<String, usize>,
     /// For those of them whose jobs no sandbox can run: the other languages of these jobs.
     #[serde(skip)]

@@ -18,7 +18,8 @@ use crate::delivery::instances::DEAD_AFTER_SECONDS;
 use crate::schema::actor_orders;
 use crate::{OrUnknown, Pool, StoreResult};
 
-/// One actor as its replica reported it. The replica may run another version, so the values are plain strings.
+/// One actor, as its replica reported it. The replica may be running a different version, so the values are plain
+/// strings.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = ToldActor)]
 pub struct ActorSnapshot {
@@ -28,18 +29,18 @@ pub struct ActorSnapshot {
     /// `starting`, `running`, `backing_off`, `failing`, `draining` or `stopped`.
     #[schema(value_type = String, example = "running")]
     pub state: OrUnknown<ActorState>,
-    /// What it is waiting for.
+    /// What the actor is waiting for.
     pub waits_for: String,
-    /// The external problem that blocks it, if any.
+    /// The external failure that's blocking the actor, if any.
     #[serde(default, rename = "hindrance")]
     pub blocked_by: Option<String>,
-    /// Restarts since its replica started, including those that an operator requested.
+    /// The number of restarts since its replica started, including any that an operator requested.
     pub restarts: u64,
-    /// Its last failure, if it ever failed.
+    /// Its last failure, if it has ever failed.
     pub last_failure: Option<ReportedFailure>,
-    /// Its last pass, if it runs a loop and one has ended.
+    /// Its last loop iteration, if it runs a loop and has completed one.
     pub last_pass: Option<ReportedPass>,
-    /// Passes in a row that ended in an error.
+    /// The number of consecutive loop iterations that ended in an error.
     pub consecutive_errors: u64,
     /// Only for the status, so [`report`] stores it, but callers do not get it. A replica of 0.8.0 reports none.
     #[serde(default, skip_serializing)]
@@ -66,11 +67,11 @@ pub struct ReportedFailure {
     pub kind: String,
     /// The error message.
     pub text: String,
-    /// When, by its process's clock.
+    /// When it happened, according to the process's clock.
     pub at: DateTime<Utc>,
 }
 
-/// How the last pass of an actor ended.
+/// How an actor's last loop iteration ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = ToldPass)]
 pub struct ReportedPass {
@@ -79,7 +80,7 @@ pub struct ReportedPass {
     pub outcome: String,
     /// Why it ended in an error.
     pub error: Option<String>,
-    /// When it ended, by its process's clock.
+    /// When it ended, according to the process's clock.
     pub at: DateTime<Utc>,
 }
 
@@ -90,13 +91,13 @@ json_row! {
     pub struct InstanceActors {
         /// The process.
         pub instance_id: Uuid,
-        /// Its host; in Kubernetes the pod.
+        /// Its host, or its pod in Kubernetes.
         pub hostname: String,
-        /// When it last reported, which it does every few seconds; null before its first report.
+        /// When the replica last reported, which it does every few seconds. Null before its first report.
         pub reported_at: Option<DateTime<Utc>>,
-        /// Whether its actors may be crashed for drills.
+        /// Whether you can crash its actors for drills.
         pub drills: bool,
-        /// Its actors, in the order in which they were started.
+        /// Its actors, in the order they were started.
         pub actors: Vec<ActorSnapshot>,
     }
 }
@@ -165,7 +166,7 @@ pub struct CommandRequest<'a> {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = Order)]
 pub struct IssuedCommand {
-    /// Its id.
+    /// Its ID.
     pub id: Uuid,
     /// The process.
     pub instance_id: Uuid,

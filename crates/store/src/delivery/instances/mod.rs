@@ -50,23 +50,23 @@ json_row! {
     /// A replica of the service.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct InstanceReport {
-        /// Its id, which identifies its leases and its stream consumers.
+        /// Its ID, which identifies its leases and its stream consumers.
         pub instance_id: Uuid,
-        /// Its host; in Kubernetes the pod.
+        /// Its host, or its pod in Kubernetes.
         pub hostname: String,
         /// The version of the software.
         pub version: String,
-        /// The start of its current unbroken series of heartbeats.
+        /// When its current unbroken series of heartbeats began.
         pub started_at: DateTime<Utc>,
-        /// Its last heartbeat.
+        /// The time of its last heartbeat.
         pub heartbeat_at: DateTime<Utc>,
-        /// Whether its heartbeat is fresh. Other replicas take over the work of a dead one.
+        /// Whether its last heartbeat is recent. If a replica dies, the others take over its work.
         pub is_alive: bool,
-        /// Whether its actors may be crashed for drills; null if it has not reported yet.
+        /// Whether you can crash its actors for drills. Null if it hasn't reported yet.
         pub drills: Option<bool>,
-        /// The names of its actors that are not running; empty for a healthy replica.
+        /// The names of its actors that aren't running. Empty for a healthy replica.
         pub troubled_actors: Vec<String>,
-        /// Attempts that it is sending, or was sending when it died.
+        /// The number of attempts that it's sending, or that it was sending when it died.
         pub sending: i64,
     }
 }

@@ -86,19 +86,20 @@ row! {
         /// Its name.
         #[schema(example = "default")]
         pub name: String,
-        /// Share of the permits while several lanes wait.
+        /// The lane's share of the dispatches while several lanes have a backlog.
         pub weight: i32,
-        /// At most this many at the judge; null: only the global cap.
+        /// The maximum number of this lane's jobs that can be at the judge. If it's null, only the global cap applies.
         pub in_flight_cap: Option<i32>,
-        /// This many of the global cap are kept for it.
+        /// The part of the global cap that's reserved for this lane.
         pub reserve: i32,
-        /// Nothing is claimed or dispatched.
+        /// Whether the lane is paused. Nothing is claimed or dispatched from a paused lane.
         pub paused: bool,
-        /// When somebody last changed it.
+        /// When the lane was last changed.
         pub updated_at: DateTime<Utc>,
-        /// Submissions that wait to be sent, in PostgreSQL or in the lane's stream; counted up to 100,000.
+        /// The number of submissions that are waiting to be sent, either in PostgreSQL or in the lane's stream.
+        /// Counting stops at 100,000.
         pub waiting: i64,
-        /// Live attempts whose deadline has not passed.
+        /// The number of live attempts whose deadline hasn't passed.
         pub in_flight: i64,
         /// Those of them that wait for a repair, and so count under no cap.
         #[serde(skip)]

@@ -23,34 +23,34 @@ pub struct Judge<'a> {
 /// The submission has a verdict, which replaces any earlier one.
 #[derive(Serialize, ToSchema)]
 pub struct JudgedData<'a> {
-    /// As submitted.
+    /// The value that was sent with the submission.
     user_id: &'a str,
-    /// As submitted.
+    /// The value that was sent with the submission.
     problem_id: &'a str,
-    /// As submitted.
+    /// The value that was sent with the submission.
     contest_id: Option<&'a str>,
-    /// As submitted.
+    /// The value that was sent with the submission.
     course_id: Option<&'a str>,
     /// The verdict.
     #[schema(example = "wrong_answer")]
     verdict: &'a str,
-    /// The submission is excluded, so the verdict does not count.
+    /// True if the submission is excluded, which means that the verdict doesn't count.
     excluded: bool,
-    /// The time of the slowest case.
+    /// The time taken by the slowest case.
     time_max_ms: Option<i64>,
-    /// The time of all cases.
+    /// The total time taken by all cases.
     time_total_ms: Option<i64>,
-    /// The peak memory of any case.
+    /// The peak memory use of any case.
     memory_max_bytes: Option<i64>,
-    /// The points. This and the next two fields are left out for a pass-fail problem.
+    /// The score. For a pass-fail problem, `score`, `max_score` and `groups` are left out.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<f64>)]
     score: Option<Points>,
-    /// The points of the problem.
+    /// The problem's maximum score.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<f64>)]
     max_score: Option<Points>,
-    /// The points in each group of cases.
+    /// The points earned in each group of cases.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<GroupScore>>)]
     groups: Option<&'a [GroupScore]>,

@@ -23,27 +23,28 @@ use crate::{OrUnknown, Pool, StoreResult};
 /// The maximum number of events that can be listed by id.
 pub const IDS_MAX: usize = 5_000;
 
-/// A filter on published events. All given conditions must match. The API and the CLI require at least one.
+/// A filter on published events. An event must match every condition that you specify. The API and the command line
+/// require at least one condition.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 pub struct Selection {
-    /// Only these events, at most 5000.
+    /// Only these events. You can list up to 5,000.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(max_items = 5_000)]
     pub ids: Option<Vec<Uuid>>,
-    /// Of submissions for this problem.
+    /// Only events of submissions for this problem.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problem_id: Option<String>,
-    /// Own events of this aggregate type; or `submission` for no own events.
+    /// Only your own events with this aggregate type. To leave out all of your own events, use `submission`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub aggregate_type: Option<String>,
-    /// Own events of this aggregate; needs `aggregate_type`.
+    /// Only your own events for this aggregate. Requires `aggregate_type`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub aggregate_id: Option<String>,
-    /// Last published at this time or later.
+    /// Only events that were last published at or after this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<DateTime<Utc>>,
-    /// Last published before this time.
+    /// Only events that were last published before this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<DateTime<Utc>>,
 }
@@ -76,11 +77,12 @@ impl Selection {
 /// What a replay would send.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Preview {
-    /// Selected events, counted up to 100,000.
+    /// The number of selected events. Counting stops at 100,000.
     pub selected: i64,
-    /// Their submissions, and aggregates of own events.
+    /// The number of submissions that these events belong to, plus the aggregates of your own events.
     pub submissions: i64,
-    /// Events that would be sent: those that are selected, and every later one of their submissions, so that the order holds.
+    /// The number of events that would be sent. To preserve the order, this includes the selected events and every
+    /// later event for the same submissions.
     pub events: i64,
 }
 
@@ -213,9 +215,9 @@ json_row! {
     /// A replay and its progress.
     #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
     pub struct Replay {
-        /// Its id.
+        /// Its ID.
         pub id: Uuid,
-        /// running, cancelled or done.
+        /// `running`, `cancelled` or `done`.
         #[schema(value_type = String, example = "running")]
         pub state: OrUnknown<ReplayState>,
         /// The reason that the operator gave.
@@ -228,13 +230,14 @@ json_row! {
         pub selection: Selection,
         /// Whether the selection is complete.
         pub is_selected: bool,
-        /// Submissions, and aggregates of own events, that were selected so far.
+        /// The number of submissions selected so far, plus the aggregates of your own events.
         pub submissions: i64,
-        /// Selected submissions that have not started. One with a quarantined row waits until the quarantine ends.
+        /// The number of selected submissions that haven't started. A submission with a quarantined row waits until the
+        /// quarantine ends.
         pub waiting: i64,
-        /// Selected submissions whose events are being published.
+        /// The number of selected submissions whose events are being published.
         pub begun: i64,
-        /// Events that were made due again so far.
+        /// The number of events that have been requeued so far.
         pub events: i64,
         /// When it last made progress.
         pub updated_at: DateTime<Utc>,

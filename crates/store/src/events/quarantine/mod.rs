@@ -25,16 +25,17 @@ use crate::{OrUnknown, Pool, StoreResult};
 pub const TOGETHER_MAX: usize = 500;
 
 json_row! {
-    /// A row in quarantine, without its payload.
+    /// A quarantined row, without its payload.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct Quarantined {
         /// The row.
         pub event_id: Uuid,
-        /// `submission`, or the aggregate type of an own event.
+        /// `submission`, or the aggregate type of one of your own events.
         pub aggregate_type: String,
-        /// The id of that submission or aggregate.
+        /// The ID of that submission or aggregate.
         pub aggregate_id: String,
-        /// The submission that it belongs to. This and its other fields are null only for own events.
+        /// The submission that the row belongs to. This field and the others that describe the submission are null only
+        /// for your own events.
         pub submission_id: Option<Uuid>,
         /// The submission's problem.
         pub problem_id: Option<String>,
@@ -44,7 +45,7 @@ json_row! {
         /// `judge:<lane>`, `events` or `own-events`.
         #[schema(example = "events")]
         pub destination: String,
-        /// The type of the event or intent.
+        /// The type of the event or job row.
         #[schema(example = "SubmissionJudged")]
         pub event_type: String,
         /// The submission's generation.
@@ -53,15 +54,15 @@ json_row! {
         pub sequence: i64,
         /// When it was written.
         pub occurred_at: DateTime<Utc>,
-        /// Since when it is in quarantine.
+        /// When the row was quarantined.
         pub quarantined_at: DateTime<Utc>,
         /// The reason.
         pub reason: Option<String>,
-        /// Bytes of its payload as text.
+        /// The size of its payload as text, in bytes.
         pub payload_bytes: i64,
-        /// How many later events of the aggregate wait for it.
+        /// The number of later events for the same aggregate that are waiting for this row.
         pub blocked_events: i64,
-        /// Whether the submission cannot be judged without this row. If so, the row cannot be skipped.
+        /// Whether the submission needs this row in order to be judged. If it does, you can't skip the row.
         pub blocks_judging: bool,
     }
 }

@@ -37,31 +37,32 @@ static HAS_WORDS: LazyLock<String> = LazyLock::new(|| {
 });
 
 json_row! {
-    /// One event for one endpoint.
+    /// The delivery of one event to one endpoint.
     #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
     pub struct WebhookDelivery {
         /// The event's position in the event log.
         pub position: i64,
-        /// The value of `webhook-id`.
+        /// The value of the `webhook-id` header.
         pub event_id: Uuid,
         /// The event's type.
         pub event_type: String,
-        /// `submission`, or a type of the site's own.
+        /// `submission`, or one of your own aggregate types.
         pub aggregate_type: String,
-        /// The id of the submission or other aggregate.
+        /// The ID of the submission or other aggregate.
         pub aggregate_id: String,
         /// When the event was logged.
         pub logged_at: DateTime<Utc>,
         /// `pending`, `delivered` or `parked`.
         #[schema(value_type = String)]
         pub state: OrUnknown<DeliveryState>,
-        /// The earliest time of the next request. Null while a pending delivery waits for an earlier event of its aggregate.
+        /// The earliest time at which the next request will be sent. Null while a pending delivery is waiting for an
+        /// earlier event of the same aggregate.
         pub due_at: Option<DateTime<Utc>>,
-        /// Requests since it was created or repeated.
+        /// The number of requests since the delivery was created or resent.
         pub requests: u32,
-        /// Failures that count towards parking it.
+        /// The number of failures that count toward parking the delivery.
         pub attempts_used: u32,
-        /// The last ten requests, the newest first.
+        /// The last ten requests, newest first.
         pub history: Vec<WebhookAttempt>,
         /// The body of its request, by the endpoint's current settings. Only a list by `event_id` or `position` has it.
         #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
@@ -93,31 +94,31 @@ json_row! {
     }
 }
 
-/// Which deliveries. All given conditions must hold.
+/// A filter on deliveries. A delivery must match every condition that you specify.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
 pub struct DeliveryFilter {
-    /// The one at this position. A replayed event has several deliveries.
+    /// Only the delivery at this position. A replayed event has several deliveries.
     pub position: Option<i64>,
-    /// Of this event.
+    /// Only deliveries of this event.
     pub event_id: Option<Uuid>,
-    /// Of the submissions that have all these words in their external id, user, problem or contest.
+    /// Only deliveries for submissions that contain all these words in their external ID, user, problem or contest.
     pub search: Option<String>,
-    /// Of this submission or other aggregate.
+    /// Only deliveries for this submission or other aggregate.
     pub aggregate_id: Option<String>,
     /// `pending`, `delivered` or `parked`.
     pub state: Option<String>,
-    /// Of events logged at this time or later.
+    /// Only deliveries of events logged at or after this time.
     pub from: Option<DateTime<Utc>>,
-    /// Of events logged before this time.
+    /// Only deliveries of events logged before this time.
     pub to: Option<DateTime<Utc>>,
 }
 
-/// The result of a repeat.
+/// The result of resending deliveries.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct RepeatedDeliveries {
-    /// How many were made pending. A dry run counts all that match, up to 100,000.
+    /// The number of deliveries that were made pending. A dry run counts all the matching deliveries, up to 100,000.
     pub count: usize,
-    /// If more may match: send the request again with this as `after`.
+    /// Set if more deliveries may match. To continue, resend the request with this value as `after`.
     pub next: Option<i64>,
 }
 

@@ -32,49 +32,51 @@ json_row! {
     pub struct WebhookEndpoint {
         /// Its tenant.
         pub tenant: String,
-        /// Unique in the tenant.
+        /// The endpoint's name, which is unique within the tenant.
         pub name: String,
-        /// Where events are sent.
+        /// The URL that events are sent to.
         pub url: String,
-        /// The types that it gets. `*` is every type but `SubmissionJudging`.
+        /// The event types that the endpoint receives. `*` means every type except `SubmissionJudging`.
         pub event_types: Vec<String>,
-        /// Do verdicts include cases and compiler message?
+        /// Whether verdicts include the cases and the compiler's message.
         pub details: bool,
-        /// The most requests that it gets at once; null: only the service's limit applies.
+        /// The maximum number of concurrent requests to the endpoint. If it's null, only the service's limit applies.
         pub concurrency_max: Option<i32>,
-        /// The current limit, which adapts to its answers; null until a replica has set it.
+        /// The current limit on concurrent requests, which adapts to the endpoint's responses. Null until a replica has
+        /// set it.
         pub concurrency: Option<i32>,
-        /// `active`, `paused` (it waits until `paused_until`), `failing` or `disabled`.
+        /// `active`, `paused` (waiting until `paused_until`), `failing` or `disabled`.
         #[schema(value_type = String)]
         pub state: OrUnknown<EndpointState>,
-        /// `manual`, `gone` (it answered 410) or `failing`.
+        /// `manual`, `gone` (the endpoint responded with a 410) or `failing`.
         pub disabled_reason: Option<String>,
-        /// The first failure since the last success.
+        /// The time of the first failure since the last success.
         pub failing_since: Option<DateTime<Utc>>,
-        /// The end of a pause that the receiver asked for with `Retry-After`.
+        /// The end of a pause that the endpoint requested with `Retry-After`.
         pub paused_until: Option<DateTime<Utc>>,
-        /// Events that it still has to get, counted up to 10,000.
+        /// The number of events that the endpoint hasn't received yet. Counting stops at 10,000.
         pub pending: i64,
-        /// The age of the oldest of them.
+        /// The age of the oldest pending event.
         pub lag_seconds: f64,
-        /// Deliveries that were given up, counted up to 10,000.
+        /// The number of deliveries that the service gave up on. Counting stops at 10,000.
         pub parked: i64,
-        /// Pending deliveries that retention has deleted.
+        /// The number of pending deliveries that retention has deleted.
         pub expired: i64,
-        /// When each older secret stops signing.
+        /// When each of the older secrets will stop being used for signing.
         pub old_secrets_expire_at: Vec<DateTime<Utc>>,
-        /// The latest request, test events aside.
+        /// The most recent request, not counting test events.
         pub last_attempt: Option<WebhookAttempt>,
-        /// The id of the latest test event.
+        /// The ID of the most recent test event.
         pub test_id: Option<Uuid>,
-        /// Its result; null until it has been sent.
+        /// The result of that test event. Null until the event has been sent.
         pub test_result: Option<WebhookAttempt>,
         /// When it was created.
         pub created_at: DateTime<Utc>,
-        /// The new signing secret. Only the answers to creation and rotation have it.
+        /// The new signing secret. It's included only when you create the endpoint or rotate its secret.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub secret: Option<String>,
-        /// Event types that may be misspelt. Only the answers to creation and change have it.
+        /// Warnings about event types that may be misspelled. They're included only when you create or change the
+        /// endpoint.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pub warnings: Vec<String>,
     }
@@ -87,16 +89,16 @@ impl WebhookEndpoint {
     }
 }
 
-/// The settings of an endpoint. A field that is left out keeps its value.
+/// An endpoint's settings. Any fields that you leave out stay unchanged.
 #[derive(Clone, Default, ToSchema)]
 pub struct WebhookSettings {
-    /// Where events are sent.
+    /// The URL that events are sent to.
     pub url: Option<String>,
-    /// The types that it gets. `*` is every type but `SubmissionJudging`.
+    /// The event types that the endpoint receives. `*` means every type except `SubmissionJudging`.
     pub event_types: Option<Vec<String>>,
-    /// Include cases and compiler message in verdicts.
+    /// Include the cases and the compiler's message with each verdict.
     pub details: Option<bool>,
-    /// The most requests that it gets at once; null: only the service's limit applies.
+    /// The maximum number of concurrent requests to the endpoint. If it's null, only the service's limit applies.
     #[schema(value_type = Option<i32>, minimum = 1, maximum = 100)]
     pub concurrency_max: Option<Option<i32>>,
 }

@@ -20,20 +20,20 @@ use crate::{StoreError, StoreResult};
 /// One request to an endpoint.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct WebhookAttempt {
-    /// When it began.
+    /// When the request started.
     pub at: DateTime<Utc>,
     /// How long it took.
     pub duration_ms: u64,
-    /// The HTTP status of the answer.
+    /// The HTTP status of the response.
     pub status: Option<u16>,
-    /// Why it failed; null after a 2xx.
+    /// Why the request failed. Null if the response was a 2xx.
     pub error: Option<String>,
-    /// The first 256 bytes of a failed answer's body, with control characters escaped. Null if there are none.
+    /// The first 256 bytes of a failed response's body, with control characters escaped. Null if there wasn't a body.
     pub answer: Option<String>,
-    /// The first 256 bytes of a redirect's header `Location`, in the same form.
+    /// The first 256 bytes of a redirect's `Location` header, escaped in the same way as `answer`.
     pub location: Option<String>,
-    /// The failed answer came from an address that is not public. Only the environment's administrator then gets
-    /// `answer` and `location`.
+    /// True if the failed response came from an address that isn't public. In that case, only the environment's
+    /// administrator can see `answer` and `location`.
     #[serde(default)]
     pub answer_is_private: bool,
 }

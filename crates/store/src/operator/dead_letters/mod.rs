@@ -55,17 +55,17 @@ json_row! {
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     #[schema(as = Letter)]
     pub struct DeadLetter {
-        /// Its id.
+        /// Its ID.
         pub id: Uuid,
         /// The actor that gave up.
         #[schema(example = "JudgeDispatcher")]
         pub boundary: String,
-        /// The cause by which dead letters are grouped.
+        /// The cause, which is used to group dead letters.
         #[schema(example = "refused_400")]
         pub cause_class: String,
-        /// What happened, without error texts of the judge, a worker or a store.
+        /// What happened, without any error messages from the judge, a worker or a store.
         pub summary: String,
-        /// What happened. Only operators see error texts here; others get the summary.
+        /// What happened. Only operators see error messages here, and everyone else gets the summary.
         pub message: String,
         /// When it was written.
         pub created_at: DateTime<Utc>,
@@ -78,9 +78,10 @@ json_row! {
         /// The submission's current state.
         #[schema(value_type = Option<String>)]
         pub submission_state: Option<OrUnknown<State>>,
-        /// Whether its submission is parked until a redrive, rejudge or cancel. If so, the dead letter cannot be dismissed.
+        /// Whether its submission is parked until someone redrives, rejudges or cancels it. If it is, you can't dismiss
+        /// the dead letter.
         pub is_waited_for: bool,
-        /// The size of its payload in bytes; null if it has none.
+        /// The size of its payload in bytes, or null if it doesn't have one.
         pub payload_bytes: Option<i64>,
         /// When it was resolved.
         pub resolved_at: Option<DateTime<Utc>>,
@@ -101,9 +102,11 @@ pub struct Group {
     pub boundary: String,
     /// The count.
     pub count: i64,
-    /// How many of them have a parked submission. A redrive of the group affects these.
+    /// The number of these dead letters whose submission is parked. These are the ones that are affected if you redrive
+    /// the group.
     pub redrivable: i64,
-    /// How many of them are open without a parked submission. A dismissal of the group affects these.
+    /// The number of these dead letters that are open and don't have a parked submission. These are the ones that are
+    /// affected if you dismiss the group.
     pub dismissable: i64,
     /// When the first of them was written.
     pub first_seen: DateTime<Utc>,

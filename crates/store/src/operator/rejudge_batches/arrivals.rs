@@ -9,17 +9,17 @@ use super::BatchRow;
 use crate::reports::selection::{self, Selection};
 use crate::{Pool, StoreResult};
 
-/// Submissions that match a comparison's conditions, but arrived between its creation and the end of its application. They keep
-/// the tests that they were submitted with. Conditions on verdict and state are not applied, because those change. Submissions
-/// with the current version of an uploaded problem are left out.
+/// Submissions that match a comparison's conditions but arrived after it was created and before it was fully applied.
+/// They keep the tests that they were submitted with. Conditions on the verdict and state are ignored, because those
+/// can change. Submissions that use the current version of an uploaded problem are left out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = RejudgeArrivals)]
 pub struct Arrivals {
-    /// How many submissions.
+    /// The number of submissions.
     pub count: i64,
     /// False if `count` is an estimate.
     pub is_exact: bool,
-    /// The newest few.
+    /// A few of the newest of these submissions.
     pub examples: Vec<Uuid>,
 }
 

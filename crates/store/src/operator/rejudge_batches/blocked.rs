@@ -12,11 +12,12 @@ use crate::db::sql::sql;
 use crate::delivery::controller::faults;
 use crate::{Pool, StoreResult};
 
-/// Rejudges of a batch that wait for a repair. `/v1/status` has the error.
+/// Rejudges in a batch that are waiting for something to be repaired. You can find the error in `/v1/status`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct BlockedRejudges {
-    /// The language that works in no sandbox; after a takeover, all that the new judger lacks, with commas between
-    /// them. Null if the judger fails to get their test data.
+    /// The language that doesn't work in any sandbox. After a takeover, it's a comma-separated list of all the
+    /// languages that the new judger is missing. Null if the rejudges are blocked because the judger can't get their
+    /// test data.
     #[schema(required)]
     pub language: Option<String>,
     pub count: i64,

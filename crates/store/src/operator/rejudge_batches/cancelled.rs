@@ -8,16 +8,16 @@ use uuid::Uuid;
 use crate::db::sql::sql_file;
 use crate::{Pool, StoreResult};
 
-/// Submissions whose rejudge a client has cancelled, and that were neither rejudged nor excluded since.
+/// Submissions whose rejudge was canceled by a client and that haven't been rejudged or excluded since.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CancelledRejudges {
     /// `None` for single rejudges.
     #[serde(skip)]
     pub batch: Option<Uuid>,
     pub count: i64,
-    /// The first 100.
+    /// The first 100 of these submissions.
     pub submissions: Vec<Uuid>,
-    /// The command that rejudges those. If the rejudge had a patch, add it with `--patch`.
+    /// The command that rejudges these submissions. If the original rejudge used a patch, add it with `--patch`.
     pub command: String,
 }
 

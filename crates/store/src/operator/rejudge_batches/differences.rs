@@ -25,19 +25,20 @@ json_row! {
         /// The verdict when the item started.
         #[schema(value_type = Option<String>)]
         pub before: Option<OrUnknown<Verdict>>,
-        /// The new verdict: that of the last run.
+        /// The new verdict, which comes from the last run.
         #[schema(value_type = String)]
         pub after: OrUnknown<Verdict>,
-        /// `judged`: the new verdict is in effect or, in a comparison, not applied yet. In a comparison also `applied`,
-        /// `excluded`, or `overtaken`: it was rejudged or cancelled meanwhile, and is not applied.
+        /// `judged` means that the new verdict is in effect or, in a comparison, that it hasn't been applied yet. In a
+        /// comparison, the state can also be `applied`, `excluded` or `overtaken`. An overtaken submission was rejudged
+        /// or canceled in the meantime, so its new verdict isn't applied.
         #[schema(value_type = String, example = "judged")]
         pub state: OrUnknown<ItemState>,
-        /// In a comparison, the copy that was judged. Read it like a submission to see its cases.
+        /// In a comparison, the copy that was judged. To see its cases, read it like any other submission.
         pub shadow_id: Option<Uuid>,
         /// The verdict of each run, in order.
         #[schema(value_type = Vec<String>)]
         pub runs: Vec<OrUnknown<Verdict>>,
-        /// The score when the item started; null for a pass-fail problem.
+        /// The score when the item started, or null for a pass-fail problem.
         #[schema(value_type = Option<f64>)]
         pub score_before: Option<Points>,
         /// The score of the new verdict.
@@ -46,9 +47,10 @@ json_row! {
         /// The score of each finished run, in order.
         #[schema(value_type = Vec<f64>)]
         pub run_scores: Vec<Points>,
-        /// Whether the runs have different verdicts or scores.
+        /// Whether the runs produced different verdicts or scores.
         pub unstable: bool,
-        /// The id assigned by the online judge. This and the following fields are null once the submission is deleted.
+        /// Your own ID for the submission. Once the submission is deleted, this field is null, as are the fields for
+        /// its user, problem and language.
         pub external_id: Option<String>,
         /// The user.
         pub user_id: Option<String>,
@@ -63,14 +65,15 @@ json_row! {
     }
 }
 
-/// The numbers of submissions whose score a batch changed, or would change.
+/// Counts of the submissions whose score a batch changed or would change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ScoreChanges {
-    /// They lose points.
+    /// The number of submissions that lose points.
     pub lower: i64,
-    /// They gain points.
+    /// The number of submissions that gain points.
     pub higher: i64,
-    /// Only their score changes. They are among the differences, and also count in the batch's `unchanged`.
+    /// The number of submissions whose score changes but whose verdict doesn't. They're listed among the differences,
+    /// and they're also counted in the batch's `unchanged`.
     pub with_same_verdict: i64,
 }
 
@@ -78,17 +81,18 @@ pub struct ScoreChanges {
 #[derive(Clone, Debug, Default, PartialEq, Eq, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct DifferenceFilter {
-    /// The kind of change: loses_accepted, gains_accepted, loses_points, gains_points, or unstable (the runs differ).
+    /// Only this kind of change: `loses_accepted`, `gains_accepted`, `loses_points`, `gains_points` or `unstable` (the
+    /// runs differ).
     pub change: Option<String>,
-    /// With this verdict before the rejudge; `none` for submissions that had none.
+    /// Only submissions with this verdict before the rejudge. Use `none` for submissions that didn't have a verdict.
     pub old_verdict: Option<String>,
-    /// With this verdict after it.
+    /// Only submissions with this verdict after the rejudge.
     pub new_verdict: Option<String>,
-    /// Of this user.
+    /// Only submissions from this user.
     pub user_id: Option<String>,
-    /// For this problem.
+    /// Only submissions for this problem.
     pub problem_id: Option<String>,
-    /// In this language.
+    /// Only submissions in this language.
     pub language: Option<String>,
 }
 

@@ -29,25 +29,26 @@ json_row! {
     pub struct Item {
         /// The submission.
         pub submission_id: Uuid,
-        /// One of the states that the batch's `items` counts. A `judged` item that applying will skip is shown as `overtaken`.
+        /// One of the states in the batch's `items`. A `judged` item is shown as `overtaken` if it will be skipped when
+        /// the batch is applied.
         #[schema(value_type = String, example = "begun")]
         pub state: OrUnknown<ItemState>,
         /// When the item last changed.
         pub updated_at: DateTime<Utc>,
-        /// Why it failed.
+        /// Why the item failed.
         pub message: Option<String>,
         /// The verdict when the item started.
         #[schema(value_type = Option<String>)]
         pub before: Option<OrUnknown<Verdict>>,
-        /// The new verdict, once its last run has one.
+        /// The new verdict, once the last run has produced one.
         #[schema(value_type = Option<String>)]
         pub after: Option<OrUnknown<Verdict>>,
-        /// In a comparison, the copy that is judged. Read it like a submission to see its status and cases.
+        /// In a comparison, the copy that's judged. To see its status and cases, read it like any other submission.
         pub shadow_id: Option<Uuid>,
         /// The verdict of each finished run, in order.
         #[schema(value_type = Vec<String>)]
         pub runs: Vec<OrUnknown<Verdict>>,
-        /// The score when the item started; null for a pass-fail problem.
+        /// The score when the item started, or null for a pass-fail problem.
         #[schema(value_type = Option<f64>)]
         pub score_before: Option<Points>,
         /// The score of the new verdict.
@@ -56,9 +57,10 @@ json_row! {
         /// The score of each finished run, in order.
         #[schema(value_type = Vec<f64>)]
         pub run_scores: Vec<Points>,
-        /// Whether the runs have different verdicts or scores.
+        /// Whether the runs produced different verdicts or scores.
         pub unstable: bool,
-        /// The id assigned by the online judge. This and the following fields are null once the submission is deleted.
+        /// Your own ID for the submission. Once the submission is deleted, this field is null, as are the fields for
+        /// its user, problem and language.
         pub external_id: Option<String>,
         /// The user.
         pub user_id: Option<String>,

@@ -12,52 +12,52 @@ use crate::db::sql::{decoded, json_row, sql_file};
 use crate::schema::rejudge_batches;
 use crate::{Pool, StoreResult};
 
-/// What a batch replaces in the requests. It has no test data and no source code.
+/// What a batch replaces in the requests. This doesn't include any test data or source code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = RejudgeReplacements)]
 pub struct Replacements {
-    /// The parts of its patch.
+    /// The parts of the batch's patch.
     pub parts: Vec<ReplacedPart>,
-    /// The versions of uploaded problems that changed, among the first 1,000 submissions that it has started.
+    /// The version changes of uploaded problems among the first 1,000 submissions that the batch started.
     pub versions: Vec<ReplacedVersion>,
 }
 
 /// One part of a patch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ReplacedPart {
-    /// Its place in the request.
+    /// The part's location in the request.
     #[schema(example = "judge.user.limit.runtime.cpuTime")]
     pub name: String,
-    /// The new value of a limit, in ms or bytes.
+    /// The new value of a limit, in milliseconds or bytes.
     pub limit: Option<i64>,
 }
 
 json_row! {
-    /// A step from one version of a problem to another.
+    /// A change from one version of a problem to another.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct ReplacedVersion {
         /// The problem.
         pub problem_id: String,
-        /// The version that the submissions had.
+        /// The version that the submissions used before.
         pub before: VersionOutline,
         /// The version that the batch judges them with.
         pub after: VersionOutline,
-        /// All that differs between the two. Null after the first 20 steps of a batch.
+        /// Everything that differs between the two versions. Null after a batch's first 20 version changes.
         #[serde(default)]
         pub changes: Option<Vec<Change>>,
     }
 }
 
-/// The main figures of a problem's version.
+/// The key figures for one version of a problem.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct VersionOutline {
-    /// The version's id.
+    /// The version's ID.
     pub id: Uuid,
-    /// Its number, from 1.
+    /// The version number, starting at 1.
     pub version: i64,
     /// The number of cases.
     pub case_count: i64,
-    /// The time limit, without the factors of languages.
+    /// The time limit, before any language's multiplier is applied.
     pub time_limit_ms: i64,
     /// The memory limit.
     pub memory_limit_mib: i64,

@@ -85,25 +85,26 @@ pub async fn note_use(pool: &Pool, hashes: &[Vec<u8>]) -> StoreResult<()> {
 }
 
 json_row! {
-    /// A token that has not been revoked.
+    /// A token that hasn't been revoked.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct TokenReport {
-        /// Its name; two may have the same while one replaces the other.
+        /// The token's name. Two tokens can share a name while one is replacing the other.
         pub name: String,
-        /// The tenant whose submissions it can read and create.
+        /// The tenant whose submissions the token can read and create.
         pub tenant: String,
-        /// client, viewer, operator or admin.
+        /// `client`, `viewer`, `operator` or `admin`.
         #[schema(value_type = String, example = "client")]
         pub role: OrUnknown<Role>,
         /// When it was created.
         pub created_at: DateTime<Utc>,
-        /// When it was last used, to the minute; null: never. For a client, a request after the expiry counts too.
+        /// When the token was last used, to the minute, or null if it has never been used. For a client token, requests
+        /// made after it expired count too.
         pub last_used_at: Option<DateTime<Utc>>,
-        /// Whether a newer token has the same name, so that this one is due to be revoked.
+        /// Whether a newer token has the same name, which means that this one is due to be revoked.
         pub is_replaced: bool,
-        /// May it control the lanes and actors that all tenants share?
+        /// Whether the token can control the lanes and actors, which all tenants share.
         pub shared_controls: bool,
-        /// When it expires; null: never. An expired token is listed until it is revoked.
+        /// When the token expires, or null if it never does. An expired token stays in the list until it's revoked.
         pub expires_at: Option<DateTime<Utc>>,
     }
 }

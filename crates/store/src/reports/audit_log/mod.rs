@@ -14,23 +14,23 @@ use crate::{Pool, StoreResult};
 const SUBMISSIONS_MAX: usize = 10;
 
 json_row! {
-    /// An operator action that was executed or refused.
+    /// An operator action that was carried out or rejected.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct RecordedAction {
-        /// Its id.
+        /// Its ID.
         pub id: Uuid,
         /// When it happened.
         pub at: DateTime<Utc>,
-        /// The name of the token, or the user of the command line.
+        /// The name of the token or of the command-line user.
         pub actor: String,
         /// The action, as `<object>.<verb>`.
         #[schema(example = "lane.pause")]
         pub action: String,
         /// The object of the action.
         pub target: String,
-        /// `done`, or why nothing was done.
+        /// `done`, or the reason why nothing was done.
         pub outcome: String,
-        /// The tenant; null if the action concerns all tenants.
+        /// The tenant, or null if the action affects all tenants.
         pub tenant: Option<String>,
         /// Counts and other details.
         #[schema(value_type = Object)]

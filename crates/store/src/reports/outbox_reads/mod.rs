@@ -22,24 +22,24 @@ json_row! {
     /// The backlog of one destination.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct Waiting {
-        /// `judge:<lane>`, `events`, or `own-events` once they are in use.
+        /// `judge:<lane>`, `events` or, once you publish your own events, `own-events`.
         #[schema(example = "judge:default")]
         pub destination: String,
-        /// Is its lane paused?
+        /// Whether the destination's lane is paused.
         pub paused: bool,
-        /// To be published now.
+        /// Rows that are due to be published now.
         pub due: i64,
-        /// Being published by a process.
+        /// Rows that a process is publishing.
         pub leased: i64,
-        /// To be published later: a back-off.
+        /// Rows that will be published later, after a backoff.
         pub later: i64,
-        /// Held back while the workers fail repeatedly.
+        /// Rows that are held back while the workers keep failing.
         pub held: i64,
-        /// Quarantined until an operator acts.
+        /// Rows that are quarantined until an operator steps in.
         pub quarantined: i64,
-        /// When the oldest counted row was written, not counting quarantined rows.
+        /// When the oldest of the counted rows was written, ignoring quarantined rows.
         pub oldest_at: Option<DateTime<Utc>>,
-        /// Are there more than the 10,000 that were counted?
+        /// Whether there are more rows than the 10,000 that were counted.
         pub has_more: bool,
     }
 }
@@ -63,21 +63,21 @@ json_row! {
     /// A row of the outbox, without its payload.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct OutboxRow {
-        /// Its event id.
+        /// Its event ID.
         pub event_id: Uuid,
         /// The submission that it belongs to.
         pub submission_id: Uuid,
         /// `judge:<lane>` or `events`.
         #[schema(example = "judge:default")]
         pub destination: String,
-        /// The type of the event or intent.
+        /// The type of the event or job row.
         #[schema(example = "JudgeRequested")]
         pub event_type: String,
         /// The submission's generation.
         pub generation: i32,
         /// Its sequence number within the submission.
         pub sequence: i64,
-        /// How often it was replayed; 0 for the first publication.
+        /// How many times it has been replayed. This is 0 when it's first published.
         pub replay: i32,
         /// Why it was written.
         #[schema(example = "submit")]
@@ -87,11 +87,11 @@ json_row! {
         pub state: OutboxState,
         /// When it was written.
         pub occurred_at: DateTime<Utc>,
-        /// When it is due.
+        /// When the row is due.
         pub available_at: DateTime<Utc>,
         /// When it was published.
         pub published_at: Option<DateTime<Utc>>,
-        /// How often it was leased.
+        /// How many times the row has been leased.
         pub attempt_count: i32,
         /// The last error.
         pub last_error: Option<String>,
@@ -170,9 +170,9 @@ json_row! {
         /// Its state.
         #[schema(value_type = String, example = "leased")]
         pub state: OutboxState,
-        /// The host of the process that leased it last, if that process is known.
+        /// The host of the process that last leased the row, if that process is known.
         pub claimed_host: Option<String>,
-        /// Every column of the table, by its name.
+        /// Every column of the table, keyed by name.
         #[schema(value_type = Object)]
         pub columns: serde_json::Map<String, serde_json::Value>,
     }

@@ -47,67 +47,71 @@ pub fn states() -> Vec<&'static str> {
 /// serde gives the form that a rejudge batch stores. The schema, with the comments of the fields, describes a request's
 /// body. That differs only in having the contest and the course in `scope`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[schema(as = SelectionBody, description = "Conditions on submissions.")]
+#[schema(as = SelectionBody, description = "A filter on submissions.")]
 pub struct Selection {
-    /// These, at most 5000.
+    /// Only these submissions. You can list up to 5,000.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(max_items = 5_000)]
     pub ids: Option<Vec<Uuid>>,
-    /// For this problem.
+    /// Only submissions for this problem.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problem_id: Option<String>,
-    /// Of this user.
+    /// Only submissions from this user.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user_id: Option<String>,
-    /// In this contest.
+    /// Only submissions in this contest.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(rename = "scope", schema_with = scope_schema)]
     pub contest_id: Option<String>,
-    /// In this course.
+    /// Only submissions in this course.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(ignore)]
     pub course_id: Option<String>,
-    /// With this external id.
+    /// Only submissions with this external ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external_id: Option<String>,
-    /// In this lane.
+    /// Only submissions in this lane.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lane: Option<String>,
-    /// With this current verdict.
+    /// Only submissions with this current verdict.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verdict: Option<String>,
-    /// In this state, `open` (pending, judging or parked) or `excluded`. If it is not given, in every state that the command is for.
+    /// Only submissions in this state. You can also use `open` (pending, judging or parked) or `excluded`. By default,
+    /// every state that the command applies to is included.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<String>,
-    /// Pending or judging, and unchanged for longer than this many seconds.
+    /// Only pending or judging submissions that haven't changed for more than this many seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 0)]
     pub stuck_seconds: Option<i32>,
-    /// Submitted at this time or later.
+    /// Only submissions made at or after this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<DateTime<Utc>>,
-    /// Submitted before this time.
+    /// Only submissions made before this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<DateTime<Utc>>,
-    /// With this `environment.language` of the submitted program.
+    /// Only submissions whose program has this `environment.language`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub language: Option<String>,
-    /// True: judged or queued with an older version of an uploaded problem. False: with its current version.
+    /// If true, only submissions that were judged or queued with an older version of an uploaded problem. If false,
+    /// only those that use its current version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outdated: Option<bool>,
-    /// A complete external id, the last 12 digits of a submission's id, or the first six or more digits of a
-    /// submission, attempt or event id. The first digits are a time, so they match many submissions.
+    /// An ID to look for. It can be a complete external ID, the last 12 digits of a submission ID, or at least the
+    /// first six digits of a submission, attempt or event ID. The first digits encode a time, so they match many
+    /// submissions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub q: Option<String>,
-    /// Instead of `q`: the same, or words that are each part of the external id or of the id or name of the user, problem or
-    /// contest. Double quotes keep a phrase together.
+    /// An alternative to `q` that accepts the same values, or words to search for. Each word must appear in the
+    /// external ID, or in the ID or name of the user, problem or contest. To search for a phrase, put it in double
+    /// quotes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub search: Option<String>,
 }
 
 fn scope_schema() -> OneOfBuilder {
     let mut scope = Ref::from_schema_name("Scope");
-    scope.description = "In this contest, course, or both.".to_owned();
+    scope.description = "Only submissions in this contest, this course or both.".to_owned();
     OneOfBuilder::new().item(scope).item(ObjectBuilder::new().schema_type(Type::Null))
 }
 

@@ -21,9 +21,9 @@ row! {
     /// A number of submissions.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
     pub struct Count {
-        /// How many submissions.
+        /// The number of submissions.
         pub count: i64,
-        /// False if there are too many to count, so that `count` is an estimate or a lower bound.
+        /// False if there are too many submissions to count, in which case `count` is an estimate or a lower bound.
         pub is_exact: bool,
     }
 }
@@ -39,7 +39,7 @@ row! {
         /// The current verdict.
         #[schema(value_type = Option<String>)]
         pub verdict: Option<OrUnknown<Verdict>>,
-        /// How many submissions.
+        /// The number of submissions.
         pub count: i64,
     }
 }

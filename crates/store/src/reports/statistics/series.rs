@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 use super::Span;
 
 named_enum! {
-    /// A stage of the journey.
+    /// A stage in a submission's path through the service.
     #[derive(PartialOrd, Ord, ToSchema)]
     #[schema(as = MeasuredStage)]
     pub enum Stage {
@@ -41,15 +41,16 @@ pub(super) struct Cell {
     pub(super) histogram: Vec<i64>,
 }
 
-/// What passed, what failed, and how long it took.
+/// How many items passed a stage, how many failed, and how long they took.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, ToSchema)]
 pub struct Figures {
-    /// How many passed.
+    /// The number that passed.
     pub passed: i64,
-    /// How many failed; some of them pass later.
+    /// The number that failed. Some of them pass later.
     pub failed: i64,
-    /// How many of those that passed belong to rejudges: in `submit` the copies that comparisons judge, in `verdict` their verdicts and
-    /// those that replace an earlier one. 0 in the other stages.
+    /// How many of those that passed belong to rejudges. In `submit`, this counts the copies that comparisons judge. In
+    /// `verdict`, it counts the verdicts of those copies and the verdicts that replace an earlier one. It's 0 in the
+    /// other stages.
     pub rejudged: i64,
     /// The median duration of those that passed.
     pub p50: Option<Percentile>,
@@ -66,17 +67,17 @@ impl Figures {
     }
 }
 
-/// The figures of one span of time.
+/// The figures for one time interval.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct Point {
-    /// Its beginning; it lasts for `step_seconds`, the last one until now.
+    /// The start of the interval. Each interval lasts for `step_seconds`, except the last one, which ends now.
     pub from: DateTime<Utc>,
     /// Its figures.
     #[serde(flatten)]
     pub figures: Figures,
 }
 
-/// The figures of one lane.
+/// The figures for one lane.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct LaneFigures {
     /// Its name.
@@ -87,18 +88,18 @@ pub struct LaneFigures {
     pub figures: Figures,
 }
 
-/// A bin of a histogram that is not empty.
+/// A non-empty bin of a histogram.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, ToSchema)]
 pub struct Bin {
     /// The lower bound in milliseconds, inclusive.
     pub from_ms: f64,
-    /// The upper bound in milliseconds, exclusive; null for the last bin.
+    /// The upper bound in milliseconds, exclusive. Null for the last bin.
     pub to_ms: Option<f64>,
     /// The count.
     pub count: i64,
 }
 
-/// A stage over the whole span.
+/// The statistics for one stage over the whole span.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct StageStatistics {
     /// The stage.
@@ -106,27 +107,27 @@ pub struct StageStatistics {
     /// Its figures over the whole span.
     #[serde(flatten)]
     pub figures: Figures,
-    /// How long those that passed took; empty for `submit`.
+    /// The durations of those that passed. Empty for `submit`.
     pub histogram: Vec<Bin>,
     /// The time series, without gaps.
     pub points: Vec<Point>,
-    /// The totals of the span for every lane, regardless of the lane filter.
+    /// Each lane's totals for the span, regardless of the lane filter.
     pub lanes: Vec<LaneFigures>,
 }
 
-/// The statistics of the last hour, day or month.
+/// The statistics for the last hour, day or month.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct Statistics {
-    /// hour, day or month.
+    /// `hour`, `day` or `month`.
     #[schema(example = "hour")]
     pub span: &'static str,
-    /// The lane that was asked for; null: all together.
+    /// The lane that you asked for, or null for all lanes together.
     pub lane: Option<String>,
-    /// Seconds from one point to the next.
+    /// The number of seconds from one point to the next.
     pub step_seconds: i32,
-    /// The time up to which everything is counted; normally a few seconds ago.
+    /// The time up to which everything has been counted. It's normally a few seconds ago.
     pub counted_until: DateTime<Utc>,
-    /// The stages in the order of the journey.
+    /// The stages, in the order that a submission goes through them.
     pub stages: Vec<StageStatistics>,
 }
 

@@ -30,15 +30,15 @@ const DUE_DAYS_MAX: i64 = 1;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = Whereabouts)]
 pub struct CurrentStatus {
-    /// The processing stage; a stable value for programs.
+    /// The processing stage. The value is stable, so your code can rely on it.
     pub stage: Stage,
-    /// The component that holds it, and since when.
+    /// Which component has the submission, and since when.
     #[schema(value_type = String)]
     pub holder: Phrase,
-    /// What happens next, and what an operator can do if nothing happens by itself.
+    /// What happens next, and what an operator can do if it doesn't happen automatically.
     #[schema(value_type = String)]
     pub next: Phrase,
-    /// When that happens at the latest, if that is known; by the database's clock.
+    /// The latest time at which the next step will happen, if it's known, according to the database's clock.
     pub next_at: Option<DateTime<Utc>>,
 }
 

@@ -16,19 +16,19 @@ use self::texts::HistoryText as T;
 use super::current_status::{cause, host};
 use crate::common::phrase::{Argument as A, Phrase};
 
-/// One thing that happened.
+/// One event in a submission's history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct TimelineEvent {
-    /// When, by the database's clock.
+    /// When it happened, according to the database's clock.
     pub at: DateTime<Utc>,
-    /// The kind of event; a stable value for programs.
+    /// The kind of event. The value is stable, so your code can rely on it.
     pub event: Happened,
-    /// A readable description.
+    /// A human-readable description.
     #[schema(value_type = String)]
     pub detail: Phrase,
 }
 
-/// The kinds of things that happen to a submission.
+/// The kinds of events in a submission's history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Happened {
