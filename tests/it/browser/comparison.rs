@@ -163,6 +163,6 @@ fn a_new_score_is_not_called_a_new_verdict() {
         dashboard.go(&format!("rejudges/{}", batch[0])).await;
         browser.press("form[data-url$=':apply'] button").await;
         let summary = "document.querySelector('dialog p b')?.innerText";
-        browser.until(&format!("{summary} === '1 submission will keep its verdict and get another score.'")).await;
+        browser.until(&format!("{summary} === '1 submission will keep its verdict but get a different score.'")).await;
     });
 }

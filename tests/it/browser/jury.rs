@@ -44,7 +44,7 @@ fn a_hanging_submission_is_found_from_a_users_name_in_three_clicks() {
         browser.write("main [name=q]", "EMILEzo\n").await;
         until_rows(dashboard, "3").await;
         browser.press("tr[data-key] a.code").await;
-        browser.until_it_says("The judge sends the result.").await;
+        browser.until_it_says("The judge will send the result.").await;
         browser.until_it_says("Émile Zola").await;
         assert_eq!(browser.clicks(), 3);
         dashboard.check("task-hanging-submission").await;
@@ -162,7 +162,7 @@ fn the_box_in_the_header_covers_all_pages_and_the_confirmation_lists_what_is_app
         browser.press("[data-applies]").await;
         confirmation_lists("1").await;
         browser
-            .until("/^1 verdict will change.*keep the old tests: 1/.test(document.querySelector('dialog p').innerText)")
+            .until("/^1 verdict will change.*still use the old tests: 1/.test(document.querySelector('dialog p').innerText)")
             .await;
         dashboard.check("apply-confirmation").await;
         browser.press("dialog button[value=yes]").await;

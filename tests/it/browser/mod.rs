@@ -145,10 +145,10 @@ async fn an_operator_finds_what_is_stuck_follows_it_redrives_a_group_and_rejudge
 
     let id = dashboard.submit("stuck", ACCEPTED).await;
     dashboard.go("").await;
-    browser.until_it_says("Lane default is paused; waiting in it: 1").await;
+    browser.until_it_says("Lane default is paused; submissions waiting: 1").await;
     dashboard.go("submissions?state=pending").await;
     browser.press(&format!("a[title='{id}']")).await;
-    browser.until_it_says("Lane default is paused: nothing, until an operator resumes it.").await;
+    browser.until_it_says("Lane default is paused, so nothing will happen until an operator resumes it.").await;
 
     // The page changes by itself: what was left in it is still there when the verdict is.
     browser.run("window.isTheSamePage = true").await;

@@ -115,7 +115,7 @@ async fn an_actor_is_crashed_in_two_clicks_and_seen_to_be_back() {
     let browser = &dashboard.browser;
     let card = "document.querySelector('.way [data-key=ResultApplier]')";
     dashboard.go("actors").await;
-    browser.until(&format!("{card}?.innerText.includes('No crash')")).await;
+    browser.until(&format!("{card}?.innerText.includes('No crashes')")).await;
     browser.clicks();
     browser.press(".way [data-key=ResultApplier] button").await;
     browser.press("dialog button[value=yes]").await;

@@ -129,7 +129,7 @@ async fn on_the_wall_a_paused_contest_lane_is_the_first_of_five_notices() {
     assert_eq!(browser.run(fits).await, json!([true, true]));
 
     dashboard.go("").await;
-    browser.until_it_says("The comparison “<b>new tests” has waited").await;
+    browser.until_it_says("The comparison “<b>new tests” has been waiting").await;
     let link = browser.run("return document.querySelector('[data-code=comparison_waiting] a').href").await;
     assert!(link.as_str().unwrap().ends_with(batch["id"].as_str().unwrap()), "{link}");
     dashboard.check_in_all_views(&[("notices", String::new()), ("notices-wall", "wall".to_owned())]).await;

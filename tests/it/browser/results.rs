@@ -54,7 +54,7 @@ async fn from_the_table_to_a_case() {
     browser.press("#try summary").await;
     browser.write("#program [name=source]", "print(input())").await;
     browser.press("#program [data-run]").await;
-    browser.until_it_says("First difference, in line 1").await;
+    browser.until_it_says("First difference on line 1").await;
 
     let points = serde_json::from_value(json!({"points": "10"})).unwrap();
     let three_cases = zip_of_pairs(&[("1", "1"), ("2", "2"), ("3", "3")]);
@@ -75,7 +75,7 @@ async fn from_the_table_to_a_case() {
     browser.until_it_says("A comparison already waits.").await;
 
     dashboard.go("dead-letters").await;
-    browser.until_it_says("The judge refused it: ").await;
+    browser.until_it_says("The judge rejected it: ").await;
     let pages = [
         ("results", "results?course_id=cs1"),
         ("student", submission.as_str().unwrap()),

@@ -139,7 +139,7 @@ async fn a_phone_folds_the_filters() {
     browser.until(&filters_are(true)).await;
     browser.size(390, 844).await;
     browser.until(&filters_are(false)).await;
-    browser.until_it_says("Show the filters (1)").await;
+    browser.until_it_says("Show filters (1)").await;
     browser.until("document.querySelector('tr[data-key]').getBoundingClientRect().bottom < innerHeight").await;
     dashboard.check("filters-folded").await;
     browser.press("#unfold-filters summary").await;

@@ -41,7 +41,7 @@ async fn a_teacher_sees_why() {
 
     fill_form(&dashboard, &[("problem_id", "echo"), ("source", "print(input() * 2)")]).await;
     browser.press(RUN).await;
-    browser.until_it_says("First difference, in line 1").await;
+    browser.until_it_says("First difference on line 1").await;
     let missing_blank = submit(&dashboard).await;
     let marks = "return [...document.querySelectorAll('.explanation mark')].map((mark) => mark.textContent)";
     assert_eq!(browser.run(marks).await, json!([" ", "", "hellohello\n", " ", "", "swordfishswordfish\n"]));
@@ -64,7 +64,7 @@ async fn a_teacher_sees_why() {
     browser.run(&choose_file(source)).await;
     browser.until("document.querySelector('#program [name=source]').value.endsWith('# 你')").await;
     let exception = submit(&dashboard).await;
-    for text in ["autumn", "KeyError", "line 3, in <module>", "exit code 1", "Secret: only operators see this"] {
+    for text in ["autumn", "KeyError", "line 3, in <module>", "exit code 1", "Secret: only operators can see this"] {
         browser.until_it_says(text).await;
     }
     dashboard.check_in_all_views(&[("missing-blank", missing_blank), ("exception", exception)]).await;

@@ -97,9 +97,9 @@ async fn the_results_equal_a_recount() {
     assert_eq!(import(app, SHADOW), "3 imported");
 
     judge(app, SHADOW, "shadow").await;
-    assert!(attach(app, None).await.contains("Scores were not compared"));
+    assert!(attach(app, None).await.contains("Scores weren't compared"));
     let page = attach(app, Some(score(SHADOW, WRONG_ANSWER))).await;
-    assert!(page.contains("<b>20</b>") && page.contains("<b>50</b>") && !page.contains("not compared"), "{page}");
+    assert!(page.contains("<b>20</b>") && page.contains("<b>50</b>") && !page.contains("weren't compared"), "{page}");
     let difference = &cutover(&app.database, "report")["differences"][0];
     assert_eq!([&difference["old_score"], &difference["score"]], [20.0, 50.0]);
     upload(app, WRONG_ANSWER, "40");

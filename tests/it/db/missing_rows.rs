@@ -25,13 +25,13 @@ async fn hidden_and_deleted_rows_are_named_with_a_fix() {
     rows(&owner, "create role server login; grant all on all tables in schema public to server").await;
     let url = &postgres.url().replace("//postgres", "//server");
     let healthy = output(url, "status");
-    assert!(healthy.contains("No process of the service runs"), "{healthy}");
+    assert!(healthy.contains("No replica of the service is running"), "{healthy}");
 
     // The status reads the first table without an error, and fails on the second.
     for table in ["submissions", "controller_state"] {
         rows(&owner, &format!("alter table {table} enable row level security")).await;
         let status = output(url, "status");
-        assert!(status.starts_with("URGENT  Row-level security hides"), "{status}");
+        assert!(status.starts_with("URGENT  Row-level security is hiding"), "{status}");
         assert!(status.contains(&format!("all rows of {table} from the role server")), "{status}");
         assert_eq!(status.matches("URGENT").count(), 1, "{status}");
         rows(&owner, &quoted(&status, "CREATE POLICY").replace("ON name", &format!("ON {table}"))).await;

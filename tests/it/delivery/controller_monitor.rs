@@ -177,7 +177,7 @@ async fn the_observer_key_shows_the_judgers_and_at_once_that_there_is_none() {
         collect(relay.engine(), &metrics).await.unwrap();
         let capacity: f64 = by_label(&metrics.judger_capacity).iter().map(|(_, capacity)| capacity).sum();
         assert_eq!(capacity as usize, judgers);
-        assert_eq!(problems(relay).await.contains("No worker is connected"), judgers == 0);
+        assert_eq!(problems(relay).await.contains("No workers are connected"), judgers == 0);
     }
     relay.fake().remove_key(Fake::OBSERVER_ACCESS_KEY);
     poll(relay).await;
@@ -190,9 +190,9 @@ async fn without_the_observer_key_no_judger_is_reported_after_30_seconds() {
     let relay = &TestApp::builder().by_hand().await;
     relay.fake().set(|s| s.judge_parallel = 0);
     relay.send("// verdict: ac").await;
-    assert!(!problems(relay).await.contains("No worker is connected"));
+    assert!(!problems(relay).await.contains("No workers are connected"));
     relay.database.execute("update judge_attempts set answered_at = answered_at - interval '30 s'").await;
-    assert!(problems(relay).await.contains("No worker is connected"));
+    assert!(problems(relay).await.contains("No workers are connected"));
 }
 
 #[actix::test]

@@ -124,10 +124,10 @@ async fn deferred_jobs_wait_for_their_repair() {
         let whose = TenantScope { tenant: TENANT, include_unowned: false };
         let problems = Facts::read(&database.pool, whose, Some(0.0)).await.unwrap().problems();
         let notice = problems.iter().find(|problem| problem.code == NoticeCode::LanguageWaiting).unwrap();
-        assert_eq!(notice.text, "No working sandbox has the language java; jobs waiting: 5");
+        assert_eq!(notice.text, "No working sandbox supports java; jobs waiting: 5");
         assert!(problems.iter().all(|problem| problem.code != NoticeCode::BacklogOld), "{problems:?}");
         let shown = run(database, &["submissions", "show", &ids[0].to_string()]);
-        assert!(String::from_utf8_lossy(&shown.stdout).contains("costs no attempt"), "{shown:?}");
+        assert!(String::from_utf8_lossy(&shown.stdout).contains("doesn't use up an attempt"), "{shown:?}");
 
         lacking(&[data]).await;
         assert_eq!(resend(relay).await, 2);

@@ -59,8 +59,8 @@ async fn split_languages_are_urgent() {
     let relay = &TestApp::builder().by_hand().await;
     let sandboxes = json!([broken_java(), {"slots": 1, "languages": ["java"]}]);
     for (split, text, is_urgent) in [
-        (json!({}), "All sandboxes with the language java are busy; jobs waiting: 1", false),
-        (json!({"java": ["c"]}), "No working sandbox has the language java together with c; jobs waiting: 1", true),
+        (json!({}), "All sandboxes that support java are busy; jobs waiting: 1", false),
+        (json!({"java": ["c"]}), "No working sandbox supports java together with c; jobs waiting: 1", true),
     ] {
         let status = json!({"sandboxes": sandboxes, "waiting_languages": {"java": 1}, "split_languages": split});
         report(relay, status).await;

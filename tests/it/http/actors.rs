@@ -82,7 +82,7 @@ async fn the_page_shows_crashes_and_the_sum() {
         r#"class="actor down" data-key="PelReaper""#,
         "<b>1</b> <span>committed",
         "<b>1</b> <span>open",
-        "Actors of another version",
+        "Actors from another version",
         "pod-1 …",
     ] {
         assert!(text.contains(expected), "{expected} is not in {text}");

@@ -152,12 +152,12 @@ async fn every_step_to_a_verdict_shows_where_the_submission_is() {
     tracked.publish(&leased, "17-0").await;
     assert_eq!(tracked.place("entry 17-0 of the Redis stream judge:default", "dispatcher").await, "in_stream");
     let judge_id = tracked.begin_attempt(&leased, "17-0").await;
-    assert_eq!(tracked.place(&format!("attempt {judge_id}"), "The judge answers").await, "being_sent");
+    assert_eq!(tracked.place(&format!("attempt {judge_id}"), "The judge will respond").await, "being_sent");
     tracked.record(judge_id, SendOutcome::Unknown("connection reset".to_owned()), None).await;
-    assert_eq!(tracked.place("connection reset", "sent again").await, "answer_ambiguous");
+    assert_eq!(tracked.place("connection reset", "will be resent").await, "answer_ambiguous");
     let progress = AttemptProgress { judge_id, state: "judging".to_owned(), is_running: true, cases: None };
     attempts::progress(&tracked.scene.pool, &[progress]).await.expect("stored");
-    assert_eq!(tracked.place("last heard: judging", "calls back").await, "at_controller");
+    assert_eq!(tracked.place("last update: judging", "will call back").await, "at_controller");
     assert!(tracked.read().await["where"]["next_at"].is_string());
     let mut case = json!({"kind": "WrongAnswer", "time": 7, "memory": 4096, "extraMessage": "line 1"});
     let extra = json!({"user": {"compileMessage": "a warning"}});
@@ -183,15 +183,15 @@ async fn a_failure_of_the_judge_shows_the_retry_and_then_the_parking() {
     let failed =
         json!({"result": {"cases": [{"kind": "SystemError", "time": 0, "memory": 0, "extraMessage": "disk full"}]}});
     let judge_id = tracked.dispatched().await;
-    assert_eq!(tracked.place("the judge", "calls back").await, "at_controller");
+    assert_eq!(tracked.place("the judge", "will call back").await, "at_controller");
     tracked.finish(judge_id, &failed).await;
     tracked.run(
         "update outbox_events set available_at = clock_timestamp() + interval '1 minute' where published_at is null",
     )
     .await;
-    assert_eq!(tracked.place("the judge failed on the attempt before it", "back-off").await, "waiting_for_retry");
+    assert_eq!(tracked.place("the judge failed on the previous attempt", "after a delay").await, "waiting_for_retry");
     tracked.run("update outbox_events set available_at = clock_timestamp() where published_at is null").await;
-    assert_eq!(tracked.place("the judge failed on the attempt before it", "lane default").await, "waiting_in_outbox");
+    assert_eq!(tracked.place("the judge failed on the previous attempt", "lane default").await, "waiting_in_outbox");
     let judge_id = tracked.dispatched().await;
     tracked.finish(judge_id, &failed).await;
     assert_eq!(tracked.place("disk full", "redrive").await, "parked");

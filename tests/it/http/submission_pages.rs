@@ -83,9 +83,9 @@ async fn sources_beyond_the_limits_are_shown_plain_and_missing_ones_are_explaine
     let scene = api().await;
     let long_line = "return 1 ".repeat(100);
     for (body, expected) in [
-        (program("lua", &"return 1 -- a comment\n".repeat(3_000)), "Sources above 64 KiB are not highlighted"),
+        (program("lua", &"return 1 -- a comment\n".repeat(3_000)), "Source code larger than 64 KiB isn't highlighted"),
         (program("lua", &long_line), &*long_line),
-        (program("unknown", &"\n".repeat(40_000)), "This covers only the first 5"),
+        (program("unknown", &"\n".repeat(40_000)), "This only covers the first 5"),
         (
             with("/request/judge/user/source", json!({"type": "url", "url": "https://example.com/a.c"})),
             "fetches this source",
@@ -99,7 +99,7 @@ async fn sources_beyond_the_limits_are_shown_plain_and_missing_ones_are_explaine
     let id = submit(&scene, &submission()).await;
     scene.database.client.batch_execute("delete from judge_requests").await.unwrap();
     let text = page(&scene, &format!("submissions/{id}")).await;
-    assert!(text.contains("Cannot be rejudged") && !text.contains(":rejudge") && !text.contains("rejudge-batches"));
+    assert!(text.contains("can't be rejudged") && !text.contains(":rejudge") && !text.contains("rejudge-batches"));
     scene.get(&format!("/v1/admin/submissions/{id}/source"), ADMIN).await.problem(404);
 }
 
@@ -124,12 +124,12 @@ async fn cases_and_compiler_message_precede_a_history_with_folded_attempts() {
     let cases = text_between(&text, "id=\"cases\"", "</section>", &[]);
     assert!(cases.contains("Time limit 1\u{202f}000 ms") && cases.contains("2Wrong answer7 ms0.1 MiB"), "{cases}");
     let history = text_between(&text, "id=\"history\"", "</section>", &[]);
-    assert!(history.contains("Judging 1 gave its verdict. Wrong answer") && !history.contains("stream"), "{history}");
-    assert!(text_between(&text, "data-key=\"steps\"", "</section>", &[]).contains("entry 17-0 of the stream"));
+    assert!(history.contains("Judging 1 produced a verdict. Wrong answer") && !history.contains("stream"), "{history}");
+    assert!(text_between(&text, "data-key=\"steps\"", "</section>", &[]).contains("entry 17-0 in the stream"));
     assert!(!text.contains("id=\"judgings\""));
     let folded = text_between(&text, "class=\"repeated\"", "</details>", &[]);
     assert!(
-        folded.starts_with("Attempts that were repeated: 5") && folded.contains("the judge could not take it yet × 2"),
+        folded.starts_with("Retried attempts: 5") && folded.contains("the judge couldn't accept it yet × 2"),
         "{folded}"
     );
     assert_eq!(folded.matches("Sent to the judge.").count(), 5);

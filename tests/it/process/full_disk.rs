@@ -49,6 +49,6 @@ fn the_status_names_the_folder_of_up_only_if_its_disk_is_full() {
     assert!(ran.status.success(), "{ran:?}");
     let [roomy, full] = ["roomy", "full"].map(|name| std::fs::read_to_string(outputs.path().join(name)).unwrap());
     assert!(roomy.contains("PostgreSQL is unreachable") && !roomy.contains("disk"), "{roomy}");
-    assert!(full.contains("the disk of PostgreSQL is full") && !full.contains("unreachable"), "{full}");
+    assert!(full.contains("PostgreSQL's disk is full") && !full.contains("unreachable"), "{full}");
     assert!(full.contains(&format!("the disk that holds {}", disk.path().display())), "{full}");
 }

@@ -64,7 +64,7 @@ async fn refused_submissions_are_reported_in_sum() {
         }
     };
     let (_, notice) = tokio::join!(join_all((0..300).map(submit)), until_notice(&service, "overloaded"));
-    assert!(notice["urgent"] == true && notice["text"].as_str().unwrap().starts_with("Submissions are refused"));
+    assert!(notice["urgent"] == true && notice["text"].as_str().unwrap().starts_with("Submissions are being rejected"));
     let counted = format!("http_refused_total{{cause=\"overloaded\",request=\"submission\"}} {}\n", refused.get());
     until_metric(&service, &counted).await;
     let log = until_contains("(overloaded: ", async || service.log()).await;

@@ -300,7 +300,7 @@ async fn the_watermarks_of_another_database_are_one_loss_that_claims_no_number()
     assert_eq!(database.row(LOSSES).await, "1");
     let status = json_of(&database, &["status", "--json"]).0["problems"].to_string();
     assert!(
-        status.contains("it is not known which submissions are missing") && !status.contains("at least"),
+        status.contains("the service can't tell which submissions are missing") && !status.contains("at least"),
         "{status}"
     );
 }

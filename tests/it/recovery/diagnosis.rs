@@ -73,7 +73,10 @@ impl DrillEnvironment {
         let api = until_contains(cause, async || self.get("/v1/status").await).await;
         until_contains(cause, async || self.command("status --json").0).await;
         let (text, is_well) = self.command("status");
-        assert!(!is_well && !text.contains("No process") && !api.contains("No process"), "{text} {api}");
+        assert!(
+            !is_well && !text.contains("No replica of the service") && !api.contains("No replica of the service"),
+            "{text} {api}"
+        );
         text
     }
 

@@ -59,9 +59,9 @@ async fn events_stall_at_the_log_and_at_an_endpoint() {
     let database = TestDatabase::fresh().await;
     add_endpoint(&database).await;
     database.judged(new_submission("a"), "Accepted").await;
-    assert!(only_stall(&facts_later(&database).await).text.contains("EventLogWriter does not log them"));
+    assert!(only_stall(&facts_later(&database).await).text.contains("EventLogWriter isn't logging them"));
     event_log::append(&database.pool, 10, false).await.unwrap();
-    assert!(only_stall(&facts_later(&database).await).text.ends_with("sends none to the webhook endpoint site"));
+    assert!(only_stall(&facts_later(&database).await).text.ends_with("isn't sending any to the webhook endpoint site"));
 
     let soon = "now() + interval '1 minute'";
     for not_due in [
@@ -172,7 +172,7 @@ async fn unstored_verdicts_quote_the_error_to_the_administrator() {
     facts.processes[0].reported_at = Some(later);
     facts.stalls = stalls::read(&database.pool, later, &facts.processes, None).await.unwrap();
     let text = only_stall(&facts).text;
-    assert!(text.ends_with("ResultApplier fails to store. The last error of ResultApplier: no scoreboard"), "{text}");
+    assert!(text.ends_with("ResultApplier can't store. Last error from ResultApplier: no scoreboard"), "{text}");
     let redacted = Clearance::OwnTenant.view(facts);
     assert!(!json!([json!(redacted.problems()), json!(redacted)]).to_string().contains("scoreboard"));
 }
@@ -207,7 +207,7 @@ async fn a_problem_waits_for_its_test_data() {
         if !expected.is_empty() {
             let mut facts = facts_later(&database).await;
             facts.stalls = stalls;
-            assert!(only_stall(&facts).text.ends_with(&format!("problem {problem}. The last error: it is damaged")));
+            assert!(only_stall(&facts).text.ends_with(&format!("problem {problem}. Last error: it is damaged")));
         }
     }
 }
@@ -220,7 +220,7 @@ async fn a_waiting_language_hides_no_stall() {
     facts.stalls.all.retain(|stall| stall.stage.is_before_result());
     facts.controller.waiting_languages.insert("java".to_owned(), 1);
     assert!(facts.problems().iter().any(|notice| notice.code == NoticeCode::LanguageWaiting && notice.urgent));
-    assert!(only_stall(&facts).text.contains("OutboxPoller does not publish"));
+    assert!(only_stall(&facts).text.contains("OutboxPoller isn't publishing"));
 }
 
 #[tokio::test]

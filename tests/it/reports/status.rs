@@ -32,7 +32,7 @@ fn codes(status: &Value) -> Vec<&str> {
 async fn what_harms_contestants_comes_first_and_the_counts_reconcile_at_the_end() {
     let database = TestDatabase::fresh().await;
     let (status, code) = json_of(&database, &["status", "--json"]);
-    assert_eq!((first_problem(&status), code), ("No process of the service runs", 1), "{status}");
+    assert_eq!((first_problem(&status), code), ("No replica of the service is running", 1), "{status}");
     database.submit_all(&[new_submission("waits")]).await;
     // On a slow machine, the waiting submission would become a stall.
     database.execute("update lanes set updated_at = now() + interval '1 hour'").await;
@@ -48,7 +48,7 @@ async fn what_harms_contestants_comes_first_and_the_counts_reconcile_at_the_end(
     database.execute("update lanes set paused = true where name = 'contest'").await;
     beat().await;
     let (noted, code) = json_of(&database, &["status", "--json"]);
-    assert_eq!((first_problem(&noted), code), ("Lane contest is paused; waiting in it: 0", 0), "{noted}");
+    assert_eq!((first_problem(&noted), code), ("Lane contest is paused; submissions waiting: 0", 0), "{noted}");
     database.parked(new_submission("parked")).await;
     beat().await;
     let (urgent, code) = json_of(&database, &["status", "--json"]);
@@ -97,7 +97,7 @@ async fn more_judgers_are_advised_only_if_nothing_else_explains_the_wait() {
     let instance = Uuid::new_v4();
     for (change, expected) in [
         ("", "add workers"),
-        ("update lanes set paused = true", "until it is resumed"),
+        ("update lanes set paused = true", "until it's resumed"),
         ("update lanes set updated_at = clock_timestamp()", "resumed or changed"),
         ("update lanes set in_flight_cap = 1", "in-flight cap"),
         ("delete from instances", "Start the service"),
@@ -134,7 +134,7 @@ async fn each_lane_has_its_own_backlog() {
                  set cause = 'submit', occurred_at = now() - interval '1 hour',
                      published_at = null, stream_id = null";
     for (change, expected) in [
-        ("", vec!["idle, but OutboxPoller does not publish the submissions in lane contest"]),
+        ("", vec!["idle, but OutboxPoller isn't publishing the submissions in lane contest"]),
         ("update outbox_events set published_at = now(), stream_id = '1-1'", vec!["idle, but JudgeDispatcher"]),
         ("update outbox_events set occurred_at = now() + interval '1 hour'", vec![]),
         ("update outbox_events set cause = 'system_error', available_at = now() + interval '1 hour'", vec![]),
@@ -197,8 +197,8 @@ async fn a_stall_names_its_stage_unless_the_cause_is_known() {
     let outage = r#"update controller_state set model = '{"requests": {"fault": {"state": "silent", "cause": ""}}}'"#;
     for (change, expected) in [
         ("update judge_attempts set progress_at = now(), deadline_at = now() + interval '1 hour'", None),
-        ("update judge_attempts set deadline_at = now()", Some("reports no work on them")),
-        ("update judge_attempts set state = 'ambiguous', answer = 'reset'", Some("them. The last error: reset")),
+        ("update judge_attempts set deadline_at = now()", Some("isn't reporting any work on them")),
+        ("update judge_attempts set state = 'ambiguous', answer = 'reset'", Some("them. Last error: reset")),
         (outage, None),
     ] {
         database.execute(change).await;
@@ -245,7 +245,7 @@ async fn a_rejecting_controller_is_reported_with_its_reason_until_it_recovers() 
     };
     app.database.submit_all(&[with_source("// verdict: ac")]).await;
     let is_turned_away =
-        |text: &str| text.starts_with("The judge has rejected all requests for ") && text.contains("429");
+        |text: &str| text.starts_with("The judge has been rejecting all requests for ") && text.contains("429");
     assert_eq!(until("turned away", &is_turned_away), Some(1));
     app.fake().set(|switches| *switches = Default::default());
     assert_eq!(until("well again", &|text| text == "none"), Some(0));

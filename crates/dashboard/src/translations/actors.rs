@@ -3,8 +3,8 @@
 use judge_relay_operations::operator::actor_jobs::ActorJob;
 
 labels! {
-    WayOfSubmission "The way of a submission" "一次提交的路径"
-    WayDetails "Passes, failures and restarts of these actors" "这些执行者的运行、故障与重启"
+    WayOfSubmission "The path of a submission" "一次提交的路径"
+    WayDetails "Loop iterations, failures and restarts of these actors" "这些执行者的运行、故障与重启"
     RowsInOutbox "in the outbox" "在发件箱中"
     EntriesInStreams "in Redis Streams" "在 Redis 流中"
     EntriesNotAcknowledged "read, not acked" "已读取，未确认"
@@ -17,11 +17,11 @@ labels! {
     SumParked "parked" "已搁置"
     SumCancelled "cancelled" "已取消"
     SumRemoved "removed" "已清理"
-    NoCrash "No crash" "未曾崩溃"
+    NoCrash "No crashes" "未曾崩溃"
     Crashed "Crashed {} ago" "{}前崩溃"
     IsBack "Restarted" "已重启"
     CrashIt "Crash it" "使其崩溃"
-    CrashItAsks "It panics and is restarted. Six failures within a minute can end the whole process."
+    CrashItAsks "The actor will panic and be restarted. Six failures within a minute can shut down the whole process."
         "它会崩溃并被重启。一分钟内六次故障可能导致整个进程退出。"
     SubjectHttpApi "HTTP API" "HTTP 接口"
     SubjectDelivery "Delivery" "投递"
@@ -29,7 +29,7 @@ labels! {
     SubjectRecovery "Recovery" "恢复"
     SubjectOperator "Operator" "运维"
     SubjectUpkeep "Upkeep" "维护"
-    OfAnotherVersion "Actors of another version" "其他版本的执行者"
+    OfAnotherVersion "Actors from another version" "其他版本的执行者"
 }
 
 wording! {

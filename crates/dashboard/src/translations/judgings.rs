@@ -10,7 +10,7 @@ labels! {
     RejudgedBy "Rejudged by" "重判者："
     ComparedBy "Compared by" "比较者："
     ComparisonAppliedBy ", applied by" "，应用者："
-    RejudgedBySomebody "Judged again" "重新评测"
+    RejudgedBySomebody "Rejudged" "重新评测"
     NoReasonGiven "No reason was given." "没有填写原因。"
     OpenItsBatch "Open the batch" "查看批次"
     RequestWasPatched "Changed:" "已修改："

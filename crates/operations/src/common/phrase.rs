@@ -238,7 +238,7 @@ mod tests {
     fn a_wording_may_reorder_and_omit_values() {
         let phrase = Phrase::new(NoticeCode::LanePaused, [Argument::verbatim("{2}"), Argument::count(7)]);
         let worded = |wording| phrase.pieces(wording).map(|(text, value)| format!("{text}{value}")).collect::<String>();
-        assert_eq!(phrase.to_string(), "Lane {2} is paused; waiting in it: 7");
+        assert_eq!(phrase.to_string(), "Lane {2} is paused; submissions waiting: 7");
         assert_eq!(worded("{2} wait in {1}."), "7 wait in {2}.");
         assert_eq!(worded("{2} wait"), "7 wait");
     }

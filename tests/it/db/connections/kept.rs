@@ -71,7 +71,7 @@ async fn a_quiet_replica_works_during_a_smart_shutdown() {
     service.submit("one", "// verdict: ac").await;
     until(&observer, "select verdict from submissions", "accepted").await;
     let status = String::from_utf8(run_on(&postgres.url(), &["status"]).stdout).unwrap();
-    assert!(status.contains("smart shutdown") && !status.contains("are refused"), "{status}");
+    assert!(status.contains("smart shutdown") && !status.contains("are being rejected"), "{status}");
 }
 
 #[tokio::test]

@@ -84,6 +84,6 @@ async fn a_full_pooler_is_named_and_judging_goes_on() {
         let service = TestApp::builder().database_url(&pooler.url).serve().await;
         judges_one(&service, &postgres.url()).await;
         let status = String::from_utf8(run_on(&pooler.url, &["status"]).stdout).unwrap();
-        assert!(status.contains("The status cannot be read: PostgreSQL or its pooler"), "{limit}: {status}");
+        assert!(status.contains("The status can't be read: PostgreSQL or its pooler"), "{limit}: {status}");
     }
 }

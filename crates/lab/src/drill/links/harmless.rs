@@ -79,7 +79,7 @@ impl Harmless {
             Harmless::BrokenChecker => alarm.starts_with("checker_failing"),
             Harmless::PostgresRestart => ["postgres_", "no_replica"].iter().any(|code| alarm.starts_with(code)),
             // The lock does make statements time out, and a submission wait.
-            Harmless::LockedFiles => alarm.starts_with("postgres_slow") || alarm.contains("the test data of problem"),
+            Harmless::LockedFiles => alarm.starts_with("postgres_slow") || alarm.contains("the test data for problem"),
             _ => false,
         }
     }

@@ -104,9 +104,9 @@ impl Link {
     /// A notice names the link with one of these phrases.
     pub fn phrases(self) -> &'static [&'static str] {
         match self {
-            Link::Jobs => &["receive jobs", "judge has been unreachable", "rejected all requests", "jobs are sent"],
-            Link::Polls => &["gives no status"],
-            Link::Callbacks => &["cannot reach the service", "deliver results"],
+            Link::Jobs => &["receive jobs", "judge has been unreachable", "rejecting all requests", "jobs are sent"],
+            Link::Polls => &["isn't reporting its status"],
+            Link::Callbacks => &["can't reach the service", "deliver results"],
             Link::Data => &["download test data"],
             Link::Sandbox => &["No sandbox", "to its sandbox"],
             Link::Disk => &["on its disk"],

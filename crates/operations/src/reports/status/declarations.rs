@@ -8,9 +8,9 @@ impl NoticeCode {
         use NoticeCode::*;
         match self {
             OutdatedServer => [
-                "the only writable PostgreSQL server is older than one that was used before",
-                "Stop it and bring back the newer server. If that one is gone for good, run `judge-relay data-loss \
-                 accept-server`; what only the newer one has is then lost.",
+                "the only writable PostgreSQL server is older than one that the service has already used",
+                "Stop this server and bring back the newer one. If the newer server is gone for good, run `judge-relay \
+                 data-loss accept-server`. You'll lose any data that was only on the newer server.",
             ],
             PostgresReadOnly => [
                 "PostgreSQL is read-only",
@@ -18,55 +18,57 @@ impl NoticeCode {
                  their disk is full.",
             ],
             PostgresNoStandby => [
-                "commits wait for a synchronous standby of PostgreSQL",
-                "Start a standby, or change synchronous_standby_names.",
+                "commits are waiting for a synchronous PostgreSQL standby",
+                "Start a standby or change synchronous_standby_names.",
             ],
             PostgresDiskFull => {
-                ["the disk of PostgreSQL is full", "Enlarge the disk, and look for unused replication slots."]
+                ["PostgreSQL's disk is full", "Enlarge the disk and check for unused replication slots."]
             }
             PostgresConnections => [
-                "PostgreSQL or its pooler gives no more connections",
-                "Close connections of other clients, or raise max_connections or the connection limit of the role. \
-                 Behind a pooler, raise its pool size, and check that it reaches PostgreSQL.",
+                "PostgreSQL or its pooler isn't accepting any more connections",
+                "Close other clients' connections, or raise max_connections or the role's connection limit. If you use \
+                 a pooler, raise its pool size and check that it can reach PostgreSQL.",
             ],
             PostgresDenied => [
-                "PostgreSQL denies access, or the TLS handshake fails",
-                "Check the user, password and TLS settings in DATABASE_URL, and the privileges of that role.",
+                "PostgreSQL is denying access, or the TLS handshake is failing",
+                "Check the user, password and TLS settings in DATABASE_URL, as well as that role's privileges.",
             ],
             PostgresUnreachable => [
                 "PostgreSQL is unreachable",
-                "Check the server, the network and DATABASE_URL. Results wait in Redis or at the judge.",
+                "Check the server, the network and DATABASE_URL. In the meantime, results wait in Redis or at the \
+                 judge.",
             ],
             PostgresRestarting => [
                 "PostgreSQL is starting, shutting down or closing connections",
-                "This usually takes seconds, though recovering from a crash can take minutes. If it lasts, read \
-                 PostgreSQL's log.",
+                "This usually takes a few seconds, though recovering from a crash can take minutes. If it continues, \
+                 check PostgreSQL's log.",
             ],
             PostgresSlow => [
-                "PostgreSQL does not answer in time",
-                "Check whether the server hangs or is overloaded, and look for locks in pg_stat_activity.",
+                "PostgreSQL isn't responding in time",
+                "Check whether the server is hung or overloaded, and look for locks in pg_stat_activity.",
             ],
             PostgresError => [
-                "PostgreSQL reports an error",
-                "`judge-relay status` and the log show the error. If it concerns a table, run `judge-relay check`, \
-                 and look for triggers or constraints that someone added.",
+                "PostgreSQL is reporting an error",
+                "You can find the error in the log or by running `judge-relay status`. If it's about a table, run \
+                 `judge-relay check` and look for triggers or constraints that someone has added.",
             ],
             RowsMissing => [
                 "A table that the service needs has been emptied",
-                "`judge-relay status` and `judge-relay check` name the tables and the fix.",
+                "Run `judge-relay status` or `judge-relay check` to see which tables are affected and how to fix them.",
             ],
             Overloaded => [
                 T::CauseOverloaded.english(),
-                "It accepts as many as it can write, and clients repeat the others. The log names the limit. Find the \
-                 client that sends too much, or give PostgreSQL more processor time or a faster disk. More replicas \
-                 help only if PostgreSQL has time to spare.",
+                "The replica accepts as many submissions as it can write, and clients retry the rest. The log shows \
+                 which limit was reached. Find the client that's sending too much, or give PostgreSQL more CPU or a \
+                 faster disk. Adding replicas only helps if PostgreSQL has capacity to spare.",
             ],
             ReadsOverloaded => [
                 T::CauseOverloaded.english(),
-                "The log names the limit, which doesn't apply to submissions or verdicts. Let clients wait for verdicts \
-                 instead of polling, raise JUDGE_RELAY_DATABASE_CONNECTIONS or the named limit, or add replicas.",
+                "The log shows which limit was reached. It doesn't apply to submissions or verdicts. Have clients wait \
+                 for verdicts instead of polling, raise that limit or JUDGE_RELAY_DATABASE_CONNECTIONS, or add \
+                 replicas.",
             ],
-            Internal => ["the service has an internal error", "The log of that replica has the error."],
+            Internal => ["the service ran into an internal error", "Check that replica's log for the error."],
             RedisFull => [
                 "Redis is full",
                 "Raise maxmemory, or remove other applications' data. If this only happens under heavy load, lower \
@@ -74,279 +76,296 @@ impl NoticeCode {
                  them. Queued work waits in PostgreSQL.",
             ],
             RedisReadOnly => [
-                "Redis takes no writes",
-                "Check that it is the master, has enough replicas and can write to its disk, and that its ACL allows \
-                 the service's commands. Queued work waits in PostgreSQL.",
+                "Redis isn't accepting writes",
+                "Check that Redis is the master, has enough replicas and can write to its disk, and that its ACL \
+                 allows the service's commands. Queued work waits in PostgreSQL.",
             ],
             RedisUnreachable => [
                 "Redis is unreachable",
                 "Check the server, the network and REDIS_URL. Queued work waits in PostgreSQL.",
             ],
             RedisError => [
-                "Redis rejects the connection or reports an error",
-                "`judge-relay status` and the log show the error. Queued work waits in PostgreSQL.",
+                "Redis is rejecting the connection or reporting an error",
+                "You can find the error in the log or by running `judge-relay status`. Queued work waits in \
+                 PostgreSQL.",
             ],
             DnsFailing => [
-                "DNS is slow or fails for the host of PostgreSQL or Redis",
-                "Check the host names, and each name server in /etc/resolv.conf. A dead name server delays every new \
+                "DNS lookups for the PostgreSQL or Redis host are slow or failing",
+                "Check the host names and each name server in /etc/resolv.conf. A dead name server delays every new \
                  connection.",
             ],
             DataLoss => [
-                "PostgreSQL has lost what was written from {} to {}; {}",
-                "First repeat the problem uploads of that time. Then clients must repeat their requests with the same \
-                 keys. {} lists missing submissions; the list may be incomplete. Then run {}.",
+                "PostgreSQL has lost the data written between {} and {}; {}",
+                "First, redo any problem uploads from that period. Then have clients resend their requests with the \
+                 same idempotency keys. You can list the missing submissions with {}, but the list may be incomplete. \
+                 When you're done, run {}.",
             ],
             SeveralPrimaries => [
-                "Several PostgreSQL servers take writes: {}",
-                "Stop the one that should not be the primary, or remove it from DATABASE_URL. During its first \
-                 minute, the service moves to a promoted standby as soon as one replica cannot reach the server in \
-                 use; what only that server has is then lost.",
+                "Several PostgreSQL servers are accepting writes: {}",
+                "Stop the server that shouldn't be the primary, or remove it from DATABASE_URL. During the first \
+                 minute after a standby is promoted, the service switches to it as soon as any replica can't reach the \
+                 current server. If that happens, you'll lose any data that's only on the current server.",
             ],
             ServerBarred => [
-                "PostgreSQL servers that are barred as stale copies: {}",
-                "They took writes beside the primary for over a minute, so no failover leads there. Make them \
-                 standbys again. If the primary is gone for good, run {}; what \
-                 only the primary has is then lost.",
+                "PostgreSQL servers that have been ruled out as stale copies: {}",
+                "These servers accepted writes alongside the primary for over a minute, so the service won't fail over \
+                 to them. Turn them back into standbys. If the primary is gone for good, run {}. You'll lose any data \
+                 that was only on the primary.",
             ],
             OriginalOrCopy => [
-                "Jobs and webhooks wait on {}: BASE_URL and all callback keys are new to this database, so it may be \
-                 a copy",
-                "If it is the real database, run `judge-relay database original`. If it is a copy, run `judge-relay \
+                "Jobs and webhooks are paused on {}: this database may be a copy, because it hasn't seen the current \
+                 BASE_URL or any of the callback keys before",
+                "If this is the real database, run `judge-relay database original`. If it's a copy, run `judge-relay \
                  database copy`, which disables its webhook endpoints and cancels its open submissions.",
             ],
             DatabaseRights => [
-                "The database role {} may submit, change the service's tables or read its secrets",
-                "A restore without grants or default privileges cause this. Grant enqueue() and publish() to the \
-                 roles that need them, then run these commands as the owner of the tables.",
+                "The database role {} is able to submit programs, change the service's tables or read its secrets",
+                "This is caused by default privileges or by restoring a database without its grants. Grant enqueue() \
+                 and publish() to the roles that need them, then run these commands as the owner of the tables.",
             ],
             NewerPostgres => [
-                "A newer PostgreSQL is installed, but the data still needs the old one",
-                "Keep the old version installed until you have moved the data (docs/operating/upgrading.md).",
+                "A newer version of PostgreSQL is installed, but your data still needs the old one",
+                "Keep the old version installed until you've moved the data (see docs/operating/upgrading.md).",
             ],
             SlotLosingWal => [
                 "Replication slot {} is too far behind; its wal_status is {}",
-                "If it is unreserved, let its reader catch up now or raise max_slot_wal_keep_size. If it is lost, \
-                 drop it and set its reader up again (docs/guides/cdc.md).",
+                "If the slot is unreserved, get its reader to catch up now or raise max_slot_wal_keep_size. If it's \
+                 lost, drop it and set up its reader from scratch (see docs/guides/cdc.md).",
             ],
-            SlotInactive => ["Replication slot {} has no reader and retains {} MiB", T::SlotAdvice.english()],
-            SlotBehind => ["Replication slot {} retains {} MiB and grows by {} MiB per hour", T::SlotAdvice.english()],
+            SlotInactive => ["Replication slot {} has no reader and is retaining {} MiB", T::SlotAdvice.english()],
+            SlotBehind => {
+                ["Replication slot {} is retaining {} MiB and growing by {} MiB per hour", T::SlotAdvice.english()]
+            }
             DeadRows => [
                 "Table {} has {} dead rows",
-                "Look for an old transaction or a replication slot that holds vacuum back, and check that autovacuum \
-                 runs.",
+                "Look for an old transaction or a replication slot that's blocking vacuum, and check that autovacuum \
+                 is running.",
             ],
             DiskFilling => ["PostgreSQL's disk will be full in about {}", T::DiskAdvice.english()],
             DiskNearlyFull => {
                 ["PostgreSQL's disk is nearly full: about {} of {} MiB are in use", T::DiskAdvice.english()]
             }
             ArchiveStalled => [
-                "Expired rows have waited {} for the archive",
-                "Check that a replica has JUDGE_RELAY_ARCHIVE_DIRECTORY and can write there. To turn the archive off, \
-                 run `judge-relay archive stop`.",
+                "Expired rows have been waiting {} to be archived",
+                "Check that JUDGE_RELAY_ARCHIVE_DIRECTORY is set on a replica and that the replica can write to it. To \
+                 turn off archiving, run `judge-relay archive stop`.",
             ],
             Starting => [
                 "the replica is starting",
-                "This usually takes seconds. If it lasts, its log and its /readyz say what it waits for.",
+                "This usually takes a few seconds. If it takes longer, check the replica's log or /readyz to see what \
+                 it's waiting for.",
             ],
             Migrating => [
-                "the database does not have all migrations yet",
-                "The replica's log says whether a migration runs, waits or fails. With JUDGE_RELAY_MIGRATE=false, run \
-                 `judge-relay migrate`.",
+                "the database hasn't been fully migrated yet",
+                "Check the replica's log to see whether a migration is running, waiting or failing. If you've set \
+                 JUDGE_RELAY_MIGRATE=false, run `judge-relay migrate`.",
             ],
             MigrationWaiting => [
-                "The migration {} waits for another transaction",
-                "It continues when that transaction ends; running replicas keep working meanwhile. Let a backup \
-                 finish, or end the process with pg_terminate_backend().",
+                "Migration {} is waiting for another transaction",
+                "The migration will continue when that transaction ends, and running replicas keep working in the \
+                 meantime. If it's a backup, let it finish. You can also end the process with pg_terminate_backend().",
             ],
             NoReplica => [
-                "No process of the service runs",
-                "Submissions are refused and callbacks are not answered; the judge sends these again. Start the \
-                 service. If it runs, it cannot write to this database: its /v1/status says why.",
+                "No replica of the service is running",
+                "Start the service. Until you do, submissions are rejected and callbacks go unanswered, though the \
+                 judge retries its callbacks. If the service is already running, it can't write to this database, and \
+                 its /v1/status will tell you why.",
             ],
             OlderReplica => [
-                "A replica on {} is older than 0.10.0, and must not run beside this version",
-                "New replicas do not become ready while it runs. Stop or upgrade it. Then redrive the parked \
-                 submissions, and rejudge those that were judged while it ran.",
+                "A replica on {} is older than 0.10.0 and must not run alongside this version",
+                "New replicas won't become ready while the old one is running, so stop or upgrade it. Then redrive the \
+                 parked submissions and rejudge any that were judged while it was running.",
             ],
             ReplicaBlocked => [
-                "The judge accepts no jobs from {}: {}",
-                "Compare the settings and the network of this replica with those of the others.",
+                "The judge isn't accepting jobs from {}: {}",
+                "Compare this replica's settings and network access with those of the other replicas.",
             ],
-            ActorFailing => ["{} on {} is blocked by: {}", "It retries automatically. The message names the cause."],
+            ActorFailing => {
+                ["{} on {} is blocked by: {}", "The actor retries automatically. The error message shows the cause."]
+            }
             GaugesMissing => [
-                "Some numbers cannot be read",
-                "The collector couldn't read them from PostgreSQL or Redis. Numbers that are not known are shown as a dash.",
+                "Some numbers can't be read",
+                "The collector couldn't read them from PostgreSQL or Redis. Unknown numbers are shown as a dash.",
             ],
             ControllerUnreachable => [
                 "The judge has been unreachable for {}: {}",
-                "Check the network and `HENG_BASE_URL`. Submissions wait meanwhile, and lose no attempt.",
+                "Check the network and `HENG_BASE_URL`. In the meantime, submissions wait without using up any \
+                 attempts.",
             ],
             ControllerRejecting => [
-                "The judge has rejected all requests for {}: {}",
-                "Submissions wait and lose no attempt. They continue automatically once the cause is removed.",
+                "The judge has been rejecting all requests for {}: {}",
+                "Submissions wait without using up any attempts. Judging resumes automatically once you've fixed the \
+                 cause.",
             ],
             ControllerSilent => [
-                "The judge has been silent for {}: a result is overdue, and no callback arrives",
+                "The judge has been silent for {}: a result is overdue, and no callbacks are arriving",
                 T::SilentAdvice.english(),
             ],
             ControllerFailing => [
-                "The workers have failed on every job for {}; {} submissions wait for them",
-                "Check the workers. Nothing is lost and no attempt is counted; judging resumes automatically after \
-                 the next verdict.",
+                "The workers have failed on every job for {}; submissions waiting: {}",
+                "Check the workers. Nothing is lost, and these failures don't count as attempts. Judging resumes \
+                 automatically after the next verdict.",
             ],
             ObserverFailing => [
-                "The judge's status cannot be read: {}",
-                "Judging doesn't depend on it, but lost jobs are found later. With heng-controller, check \
-                 HENG_OBSERVER_AK and HENG_OBSERVER_SK.",
+                "The judge's status can't be read: {}",
+                "Judging doesn't depend on this status, but lost jobs take longer to find without it. If you use \
+                 heng-controller, check HENG_OBSERVER_AK and HENG_OBSERVER_SK.",
             ],
             JudgerFrozen => [
-                "The judger is frozen or cut off, and gives no status: {}",
-                "Check its process, its host and the network, and restart it if it hangs. Submissions wait meanwhile.",
+                "The judger is frozen or cut off and isn't reporting its status: {}",
+                "Check the judger's process, its host and the network, and restart it if it's hung. Submissions wait \
+                 in the meantime.",
             ],
             DifferentJudgers => [
-                "More than one judger gets jobs",
-                "Give each judger an address of its own, without a load balancer, and give all replicas the same \
-                 HENG_BASE_URL.",
+                "More than one judger is receiving jobs",
+                "Give each judger its own address, without a load balancer, and set the same HENG_BASE_URL on all \
+                 replicas.",
             ],
             StandbyUnready => [
-                "The standby judger at {} gives no status: {}",
-                "It could not fully replace the active judger. Check its log, and give it the same flags, keys, \
-                 compilers and network access.",
+                "The standby judger at {} isn't reporting its status: {}",
+                "This standby wouldn't be able to fully replace the active judger. Check its log, and give it the same \
+                 flags, keys, compilers and network access as the active one.",
             ],
             StandbyLost => [
-                "No judger stands by any more",
-                "If the active judger fails too, verdicts stop. Start another judger, or check its log. This ends an \
-                 hour after the loss.",
+                "There's no longer a standby judger",
+                "If the active judger fails too, judging will stop. Start another judger or check the standby's log. \
+                 This notice clears an hour after the standby was lost.",
             ],
             LanguageMissing => [
-                "Since its takeover or restart, the active judger lacks these languages: {}",
-                "Repair them in its sandboxes, or start a judger that has them and those of the active one; it takes \
-                 over by itself. Their submissions wait, and are parked an hour after the change.",
+                "The active judger has been missing these languages since it took over or restarted: {}",
+                "Fix these languages in the judger's sandboxes. Alternatively, start a judger that supports them as \
+                 well as all of the active judger's languages, and it will take over automatically. Submissions in \
+                 these languages wait until an hour after the takeover or restart, and are then parked.",
             ],
             LinkFailing => ["The active judger keeps failing to {}", T::ServiceLinkAdvice.english()],
             CallbacksBlocked => [
-                "The active judger cannot reach the service, so no verdict arrives: {}",
-                "On the judger's host, check the way to BASE_URL: DNS, the firewall, --ca-file, and that a proxy \
-                 passes all paths below /heng/.",
+                "The active judger can't reach the service, so no verdicts are arriving: {}",
+                "Check that BASE_URL is reachable from the judger's host. Look at DNS, the firewall and --ca-file, and \
+                 make sure that any proxy forwards all paths under /heng/.",
             ],
             ResultsUndelivered => [
-                "The judge holds {} jobs whose result it has not delivered",
-                "Check that the judge reaches BASE_URL, and the callback addresses of its other clients. Jobs that it \
-                 has lost stay in this number.",
+                "The judge is holding {} jobs whose results it hasn't delivered",
+                "Check that the judge can reach BASE_URL and the callback URLs of its other clients. This count also \
+                 includes jobs that the judge has lost.",
             ],
             CallbackTestFailed => [
-                "Callbacks of the judge would not arrive here: {}",
-                "If verdicts still arrive, only this process cannot reach BASE_URL.",
+                "The judge's callbacks wouldn't arrive here: {}",
+                "If verdicts are still arriving, it's only this process that can't reach BASE_URL.",
             ],
             UpdatesMissing => [
-                "Results arrive without updates, so urgent submissions wait in the judge's queue",
-                "Let /heng/update through, or set JUDGE_RELAY_IN_FLIGHT_CAP just above the workers' capacity.",
+                "Results are arriving without progress updates, so urgent submissions have to wait in the judge's \
+                 queue",
+                "Allow requests to /heng/update, or set JUDGE_RELAY_IN_FLIGHT_CAP just above the workers' capacity.",
             ],
             NoJudger => {
-                ["No worker is connected", "Start the workers. Restart them if heng-controller's Redis was emptied."]
+                ["No workers are connected", "Start the workers. If heng-controller's Redis was emptied, restart them."]
             }
             NothingStarts => [
-                "No worker is connected, or no callback arrives: a job has not started after 30 s",
+                "No workers are connected, or no callbacks are arriving: a job still hasn't started after 30 seconds",
                 T::SilentAdvice.english(),
             ],
             JudgersLost => [
-                "{} of {} workers were lost, the last one {} ago",
-                "Verdicts take longer. Start or repair them. If they were removed on purpose, this ends an hour after \
-                 the last one.",
+                "{} of {} workers were lost, most recently {} ago",
+                "Verdicts will take longer until you start or repair these workers. If you removed them on purpose, \
+                 this notice clears an hour after you removed the last one.",
             ],
             SandboxFailing => [
-                "Sandbox {} gets no jobs: {}",
-                "Mend this fault. The judger then uses the sandbox again by itself; any working sandbox takes its jobs meanwhile.",
+                "Sandbox {} isn't getting any jobs: {}",
+                "Once you fix this error, the judger automatically starts using the sandbox again. In the meantime, \
+                 its jobs go to any sandbox that's working.",
             ],
-            SandboxWarning => {
-                ["Sandbox {} needs a change: {}", "It still gets jobs. docs/reference/sandbox.md explains the set-up."]
-            }
+            SandboxWarning => [
+                "Sandbox {} needs a change: {}",
+                "The sandbox is still getting jobs. See docs/reference/sandbox.md for how to set it up.",
+            ],
             LanguageFailing => [
-                "Sandbox {} cannot judge {}: {}",
-                "Install the compiler on its host, and mount the folders that the compiler needs.",
+                "Sandbox {} can't judge {}: {}",
+                "Install the compiler on the sandbox's host and mount the folders that the compiler needs.",
             ],
             LanguageWaiting => [
-                "No working sandbox has the language {}; jobs waiting: {}{}",
-                "Repair the sandboxes that have it, or install it in more of them. This doesn't hold up other \
-                 languages.",
+                "No working sandbox supports {}; jobs waiting: {}{}",
+                "Repair the sandboxes that support this language, or install it in additional ones. This doesn't hold \
+                 up other languages.",
             ],
             LanguageUnknown => [
-                "Submissions that are parked because the judger does not offer their language: {}",
-                "`judge-relay languages` lists the names. Cancel the submissions, or add the language and redrive \
-                 them.",
+                "Submissions parked because the judger doesn't support their language: {}",
+                "Run `judge-relay languages` to list the language names. Then either cancel the submissions, or add \
+                 the language and redrive them.",
             ],
             JudgerBroken => [
-                "Several problems ended in system errors within a minute: a worker is broken",
-                "Find it in the workers' logs and stop it. These errors cost no attempt.",
+                "A worker is broken: submissions to several problems ended in system errors within a minute",
+                "Check the workers' logs to find the broken one, and stop it. These errors don't count as attempts.",
             ],
             CheckerFailing => [
                 "The driver, checker or interactor of problem {} failed {} ago",
-                "Operators find its error output with each of these submissions. Repair it and rejudge them; \
-                 otherwise they are parked after their last attempt.",
+                "Operators can see its error output on each affected submission. Fix the program and rejudge those \
+                 submissions, or they'll be parked after their last attempt.",
             ],
             SystemErrors => [
                 "The latest submissions ended in system errors",
-                "Their history has the judge's message. Check the problem's checker and test data, then the workers.",
+                "You can find the judge's message in each submission's history. Check the problem's checker and test \
+                 data first, then the workers.",
             ],
             DeadLetters => [
                 "Parked items that need an operator: {}",
-                "Look at the causes. Remove the cause, then redrive the group.",
+                "Check why they were parked. Once you've fixed a cause, redrive its group.",
             ],
             Quarantine => [
-                "{} rows are in quarantine",
-                "They cannot be published as they are, and later events of their submissions or aggregates wait. \
-                 Repair, skip or send them.",
+                "Rows in quarantine: {}",
+                "These rows can't be published as they are, and they're holding up later events for the same \
+                 submissions or aggregates. Repair, skip or send them.",
             ],
-            LanePaused => {
-                ["Lane {} is paused; waiting in it: {}", "Its submissions are not judged until it is resumed."]
-            }
+            LanePaused => [
+                "Lane {} is paused; submissions waiting: {}",
+                "Submissions in this lane won't be judged until it's resumed.",
+            ],
             BacklogOld => [
-                "The oldest submission in lane {} has waited for {} to be sent",
-                "There is more work than judging capacity. Check the jobs in flight, the caps and the weights, or add \
-                 workers.",
+                "The oldest submission in lane {} has been waiting {} to be sent",
+                "There's more work than the judge can keep up with. Check the jobs in flight, the caps and the \
+                 weights, or add workers.",
             ],
             LinkFull => [
                 "The judger's network link to its sandboxes is full; jobs waiting for it: {}",
-                "Further slots would not help. Give the judger a faster link, and check its CPU. Check that the \
-                 sandboxes have `sha256sum`, and that their caches hold all test data in use. This doesn't hold up \
-                 jobs with small files.",
+                "Adding slots won't help. Give the judger a faster link and check its CPU usage. Also check that \
+                 `sha256sum` is installed in the sandboxes and that their caches can hold all the test data in use. \
+                 This doesn't hold up jobs with small files.",
             ],
             RejudgeCancelled => [
-                "Rejudges that a client has cancelled: {}. To repeat them: {}",
-                "Their old verdicts still count. If the rejudge had a patch, add it with `--patch`. Let the site \
-                 cancel with `only_unjudged=true`.",
+                "Rejudges cancelled by a client: {}. To rerun them: {}",
+                "The old verdicts still count. If the rejudge included a patch, add it with `--patch`. To prevent \
+                 this, have your site pass `only_unjudged=true` when it cancels a submission.",
             ],
             ComparisonWaiting => [
-                "The comparison “{}” has waited {} for a decision",
-                "Review its differences, then apply or discard them. The old verdicts count until then.",
+                "The comparison “{}” has been waiting {} for a decision",
+                "Review the differences, then apply or discard them. Until you do, the old verdicts still count.",
             ],
             CutoverInFuture => [
-                "Until {}, new submissions are only shadows.",
-                "If that is not the plan, check the time and its zone in the cutover rule.",
+                "Until {}, new submissions are only judged as shadows.",
+                "If that's not what you intended, check the time and time zone in the cutover rule.",
             ],
             WebhookFailing => [
                 "Webhook endpoint {} is failing; events waiting: {}",
-                "See the error on the page Webhooks, or run {}. \
-                 Sending continues by itself once the receiver works.",
+                "To see the error, open the Webhooks page or run {}. Deliveries resume automatically once the receiver \
+                 is working.",
             ],
             WebhookDisabled => [
                 "Webhook endpoint {} is disabled; events waiting: {}",
-                "Once the receiver works, enable the endpoint on the page Webhooks, or run {}. \
-                 Delete the endpoint if it is not needed.",
+                "Once the receiver is working, enable the endpoint on the Webhooks page or run {}. If you no longer \
+                 need the endpoint, delete it.",
             ],
             WebhookPaused => [
-                "Webhook endpoint {} has asked with Retry-After to wait until {}; events waiting: {}",
-                "Sending continues by itself then. To continue now, retry the deliveries on the page Webhooks, or run \
-                 {}.",
+                "Webhook endpoint {} used Retry-After to pause deliveries until {}; events waiting: {}",
+                "Deliveries resume automatically at that time. To resume them now, retry them on the Webhooks page or \
+                 run {}.",
             ],
             WebhookParked => [
                 "Webhook endpoint {} has rejected events; parked deliveries: {}",
-                "Repair the receiver, then repeat the parked deliveries on the page Webhooks, or run {}.",
+                "Fix the receiver, then resend the parked deliveries on the Webhooks page or run {}.",
             ],
             ConsumerLag => [
                 "The webhook endpoint {} is {} behind.",
-                "Check the last error of its deliveries. Events are deleted after JUDGE_RELAY_KEEP_EVENTS_DAYS, even \
-                 if undelivered.",
+                "Check the most recent error in its deliveries. Events are deleted after JUDGE_RELAY_KEEP_EVENTS_DAYS, \
+                 even if they haven't been delivered.",
             ],
             GroupFillsRedis => [
                 "Redis is running out of memory because the consumer group {} hasn't acknowledged its events",
@@ -359,12 +378,12 @@ impl NoticeCode {
             ],
             TokenExpiring => [
                 "The client token {} is in use and expires at {}",
-                "Its requests will then be refused. Extend it with {}, or give the client a token with another name \
-                 and then run {}.",
+                "After that, requests that use it will be rejected. Extend it with {}, or give the client a token with \
+                 a different name and then run {}.",
             ],
             TokenExpired => [
-                "The client token {} expired at {}, so its requests are refused; one came {} ago",
-                "Extend it with {}, or give the client a new token. If it is no longer needed, run {}.",
+                "The client token {} expired at {}, so requests that use it are being rejected, most recently {} ago",
+                "Extend it with {}, or give the client a new token. If it's no longer needed, run {}.",
             ],
         }
     }

@@ -96,6 +96,6 @@ mod tests {
             sandbox("c", &[], &["go"]),
         ];
         let texts: Vec<String> = problems(&all).into_iter().map(|problem| problem.text).collect();
-        assert_eq!(texts, ["Sandbox b cannot judge java: not found", "Sandbox c cannot judge go: not found"]);
+        assert_eq!(texts, ["Sandbox b can't judge java: not found", "Sandbox c can't judge go: not found"]);
     }
 }

@@ -17,7 +17,9 @@ fn a_fresh_submission_waits_in_the_outbox() {
     journey.lane_paused = true;
     assert!(current_status(&journey).next.to_string().contains("paused"));
     (journey.lane_paused, journey.blocked_by) = (false, Some("503 Service Unavailable".to_owned()));
-    assert!(current_status(&journey).next.to_string().contains("accepts no jobs now (503 Service Unavailable)"));
+    assert!(
+        current_status(&journey).next.to_string().contains("isn't accepting jobs right now (503 Service Unavailable)")
+    );
 }
 
 #[test]
@@ -43,7 +45,7 @@ fn a_submission_held_after_judger_failures_says_what_it_waits_for() {
     journey.intents.push(held);
     let place = current_status(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::WaitingForRetry, Some(later(3_600))));
-    assert!(place.holder.to_string().contains("which does not count"), "{}", place.holder);
+    assert!(place.holder.to_string().contains("which doesn't count"), "{}", place.holder);
     assert!(place.next.to_string().contains("the next verdict"), "{}", place.next);
 }
 
@@ -158,7 +160,7 @@ fn a_parked_submission_says_why_and_what_an_operator_can_do() {
 fn a_judged_submission_shows_whether_its_event_has_left() {
     let mut journey = journey("judged");
     journey.intents.push(intent("events"));
-    assert!(current_status(&journey).next.to_string().contains("is published"));
+    assert!(current_status(&journey).next.to_string().contains("will be published"));
     (journey.intents[0].published_at, journey.intents[0].stream_id) = (Some(later(0)), Some("1-0".to_owned()));
     let place = current_status(&journey);
     assert!(place.holder.to_string().contains("accepted is the verdict"), "{}", place.holder);
