@@ -9,20 +9,22 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: No replica of judge-relay reports metrics
+          summary: No judge-relay replica is reporting metrics
           action: >-
-            Check whether its pods run and why they exited (exit codes: docs/operating/deployment.md), then whether Prometheus reaches /metrics. Submissions cannot be
-            made, and the judge repeats its callbacks for a while only.
+            Check whether the pods are running and, if not, why they exited (see the exit codes in
+            docs/operating/deployment.md). Then check that Prometheus can reach /metrics. While the service is down,
+            nobody can submit, and the judge only retries its callbacks for a limited time.
 
       - alert: JudgeRelayCollectorFailed
         expr: judge_relay_collector_up == 0 unless ignoring (cause) judge_relay_start_waiting == 1
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: '{{ $labels.instance }} cannot read tables or streams, so most other alerts are blind'
+          summary: "{{ $labels.instance }} can't read the tables or streams, so most other alerts can't fire"
           action: >-
-            judge_relay_collector_errors_total says which: "tables" is PostgreSQL, "streams" is Redis. GET /v1/status shows the error. Bring
-            the store back; nothing has to be repaired afterwards.
+            Check judge_relay_collector_errors_total to see which store is affected: "tables" means PostgreSQL, and
+            "streams" means Redis. GET /v1/status shows the error. Once you've brought the store back, there's nothing
+            else to repair.
 
       # A start counts only while all replicas are in one. Every replica exports collector_up.
       - alert: JudgeRelaySubmissionsRefused
@@ -33,10 +35,10 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: 'Submissions are refused: {{ $labels.cause }}'
+          summary: 'Submissions are being rejected: {{ $labels.cause }}'
           action: >-
-            "judge-relay status" or GET /v1/status has the replicas, the error and what to do. Clients must repeat refused submissions with
-            the same keys.
+            Run "judge-relay status" or call GET /v1/status to see the affected replicas, the error and what to do.
+            Clients must resend rejected submissions with the same idempotency keys.
 
       - alert: JudgeRelayStartWaits
         expr: judge_relay_start_waiting == 1
@@ -45,16 +47,17 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has been {{ $labels.cause }} for half an hour'
           action: >-
-            "judge-relay status" names the process that blocks a migration.
-            The replica's log has the error of one that fails.
+            Run "judge-relay status" to see which process is blocking a migration. If a migration is failing, you'll
+            find the error in the replica's log.
 
       - alert: JudgeRelayRedisFailing
         expr: max by (cause) (judge_relay_redis_failing) == 1
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: 'Judging and events wait for Redis: {{ $labels.cause }}'
-          action: GET /v1/status has the error and what to do. Submissions are still accepted and wait in PostgreSQL.
+          summary: 'Judging and events are waiting for Redis: {{ $labels.cause }}'
+          action: >-
+            GET /v1/status shows the error and what to do. Submissions are still accepted, and they wait in PostgreSQL.
 
       - alert: JudgeRelayDataLoss
         expr: max(judge_relay_data_losses_open) > 0
@@ -62,58 +65,69 @@ groups:
         annotations:
           summary: PostgreSQL has lost committed data in a failover or restore
           action: >-
-            "judge-relay data-loss show" has the time range. First repeat its problem uploads.
-            Have clients repeat their requests of that range with the same keys, then
-            acknowledge the loss (docs/operating/data-loss.md).
+            Run "judge-relay data-loss show" to see which period was lost. First, redo any problem uploads from that
+            period. Then have clients resend their requests from that period with the same idempotency keys, and
+            acknowledge the loss (see docs/operating/data-loss.md).
 
       - alert: JudgeRelaySeveralPrimaries
         expr: max(judge_relay_several_primaries) > 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: Several PostgreSQL servers take writes
-          action: GET /v1/status names them. Stop the one that should not be the primary, or remove it from DATABASE_URL (docs/operating/data-loss.md).
+          summary: Several PostgreSQL servers are accepting writes
+          action: >-
+            GET /v1/status lists the servers. Stop the one that shouldn't be the primary, or remove it from DATABASE_URL
+            (see docs/operating/data-loss.md).
 
       - alert: JudgeRelayOriginalOrCopy
         expr: max(judge_relay_awaits_copy_decision) > 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: Jobs and webhooks wait, because the database may be a copy
-          action: Run "judge-relay database original" or "judge-relay database copy" (docs/operating/backups.md).
+          summary: Jobs and webhooks are paused because the database may be a copy
+          action: >-
+            If this is the real database, run "judge-relay database original". If it's a copy, run "judge-relay database
+            copy" (see docs/operating/backups.md).
 
       - alert: JudgeRelayActorDown
         expr: judge_relay_actor_up == 0
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: '{{ $labels.actor }} of {{ $labels.instance }} does not work'
-          action: GET /v1/status shows its last error. Most often a store or the judge is unavailable; see docs/operating/failure-modes.md.
+          summary: "{{ $labels.actor }} on {{ $labels.instance }} isn't working"
+          action: >-
+            GET /v1/status shows the actor's last error. The usual cause is that a store or the judge is unavailable
+            (see docs/operating/failure-modes.md).
 
       - alert: JudgeRelayActorRestarts
         expr: delta(judge_relay_actor_restarts[15m]) > 2
         labels: { severity: ticket }
         annotations:
-          summary: '{{ $labels.actor }} of {{ $labels.instance }} failed and was restarted more than twice in a quarter of an hour'
-          action: Its log has the panic or what it hung on. Nothing is lost by a restart. Report the message as a bug.
+          summary: '{{ $labels.actor }} on {{ $labels.instance }} failed and was restarted more than twice in 15 minutes'
+          action: >-
+            Check the log for the panic message or for what the actor was stuck on, and report it as a bug. Nothing is
+            lost when an actor restarts.
 
       - alert: JudgeRelaySubmissionsWait
         expr: max by (destination) (judge_relay_outbox_oldest_seconds{destination=~"judge:.+", destination!="judge:rejudge"}) > 600
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: A submission has waited for {{ $value | humanizeDuration }} to be sent to {{ $labels.destination }}
+          summary: 'A submission has been waiting {{ $value | humanizeDuration }} to be sent to {{ $labels.destination }}'
           action: >-
-            GET /v1/status: is the lane paused or at its cap, or the judge not available? If none of these, the judge works more slowly than
-            submissions come: add workers, or raise JUDGE_RELAY_RESERVE_MIN if they are idle.
+            Check GET /v1/status to see whether the lane is paused or at its cap, or whether the judge is unavailable.
+            If not, submissions are arriving faster than the judge can handle them. Add workers, or raise
+            JUDGE_RELAY_RESERVE_MIN if the workers are idle.
 
       - alert: JudgeRelayEventsWait
         expr: max(judge_relay_outbox_oldest_seconds{destination=~"events|own-events"}) > 120
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: Events are not being published
-          action: Redis may be unavailable or refuse writes, or a row is in quarantine. See the log of StreamPublisher, or of OwnEventForwarder for own events.
+          summary: Events aren't being published
+          action: >-
+            Redis may be unavailable or rejecting writes, or a row may be in quarantine. Check the log for
+            StreamPublisher or, if own events are affected, for OwnEventForwarder.
 
       - alert: JudgeRelayConsumerLag
         expr: max by (kind, tenant, name) (judge_relay_event_consumer_lag_seconds) > 300
@@ -121,17 +135,19 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: 'The {{ $labels.kind }} {{ $labels.name }} is {{ $value | humanizeDuration }} behind'
-          action: Check that this consumer of events runs, or remove it if it is no longer used. "judge-relay status" says how.
+          action: >-
+            Check that this event consumer is running, or remove it if it's no longer used. "judge-relay status" tells
+            you how.
 
       - alert: JudgeRelayUnreadEventsExpire
         expr: max by (kind, tenant, name) (judge_relay_event_consumer_retention_ratio) > 0.5
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: 'Unread events of the {{ $labels.kind }} {{ $labels.name }} have used {{ $value | humanizePercentage }} of their retention'
+          summary: 'Unread events for the {{ $labels.kind }} {{ $labels.name }} are {{ $value | humanizePercentage }} through their retention period'
           action: >-
-            At 100 % they are deleted. Repair or remove the consumer. To gain time, raise JUDGE_RELAY_KEEP_EVENTS_DAYS, or
-            JUDGE_RELAY_EVENTS_AGE_MS for a group.
+            The events will be deleted at 100%. Repair or remove the consumer. To buy time, raise
+            JUDGE_RELAY_KEEP_EVENTS_DAYS, or JUDGE_RELAY_EVENTS_AGE_MS if it's a consumer group.
 
       - alert: JudgeRelayGroupFillsRedis
         expr: max by (name) (judge_relay_group_fills_redis) == 1
@@ -150,41 +166,48 @@ groups:
         annotations:
           summary: '{{ $value }} dead letters: {{ $labels.cause }}'
           action: >-
-            judge-relay dead-letters groups shows an example. Remove the cause, then redrive the group; dismiss those that block no submission.
+            Run "judge-relay dead-letters groups" to see an example. Fix the cause, then redrive the group. Dismiss any
+            dead letters that aren't blocking a submission.
 
       - alert: JudgeRelayQuarantine
         expr: max(judge_relay_outbox_quarantined) > 0
         for: 1m
         labels: { severity: ticket }
         annotations:
-          summary: '{{ $value }} outbox rows cannot be published as they are; later events of their submissions wait'
-          action: judge-relay quarantine list shows why and what each blocks. Repair, redrive or skip them.
+          summary: "{{ $value }} outbox rows can't be published as they are, and they're holding up later events for their submissions"
+          action: >-
+            Run "judge-relay quarantine list" to see why each row is there and what it's blocking. Then repair, redrive
+            or skip the rows.
 
       - alert: JudgeRelayLongTransaction
         expr: max by (pid, user, application) (judge_relay_long_transaction_seconds) > 900
         labels: { severity: ticket }
         annotations:
           summary: 'A transaction of role {{ $labels.user }} ({{ $labels.application }}, pid {{ $labels.pid }}) has been open for {{ $value | humanizeDuration }}'
-          action: It blocks vacuum, so tables grow and judging slows down. Unless it is a backup, have its owner end it, or use pg_terminate_backend(pid); if the pid is "prepared", use ROLLBACK PREPARED.
+          action: >-
+            The transaction is blocking vacuum, so tables grow and judging slows down. Unless it's a backup, ask its
+            owner to end it or use pg_terminate_backend(pid). If the pid is "prepared", use ROLLBACK PREPARED.
 
       - alert: JudgeRelayBreakerOpen
         expr: max(judge_relay_breaker_open) == 1
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: The judge is unreachable or rejects all requests
+          summary: The judge is unreachable or is rejecting all requests
           action: >-
-            judge-relay status and the log of ControllerMonitor name the cause and the fix. Submissions wait and continue automatically.
+            Run "judge-relay status" or check the log for ControllerMonitor to see the cause and the fix. Submissions
+            wait, and judging resumes automatically.
 
       - alert: JudgeRelayControllerSilent
         expr: max(judge_relay_controller_silent_seconds) > 180 and sum(max by (state) (judge_relay_attempts_live)) > 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: Submissions are at the judge, and nothing has come back for {{ $value | humanizeDuration }}
+          summary: 'Submissions are at the judge, but nothing has come back for {{ $value | humanizeDuration }}'
           action: >-
-            Either no worker is running, or callbacks do not reach BASE_URL. Look at the judge's workers first, then call BASE_URL from its network.
-            Submissions lose no attempt, and continue with the first callback.
+            Either no workers are running or callbacks aren't reaching BASE_URL. Check the judge's workers first, then
+            try to reach BASE_URL from the judge's network. Submissions wait without using up any attempts, and judging
+            resumes with the first callback.
 
       - alert: JudgeRelayJudgeSick
         expr: max(judge_relay_controller_failing_seconds) > 60
@@ -192,54 +215,64 @@ groups:
         annotations:
           summary: The workers have failed on every job for {{ $value | humanizeDuration }}
           action: >-
-            The timeline of any waiting submission has the judge's message. Repair workers or test data storage; no submission is parked for this, and
-            the first verdict releases them all.
+            You can find the judge's message in the history of any waiting submission. Repair the workers or the test
+            data storage. These failures don't park any submissions, and the first verdict releases all of them.
 
       - alert: JudgeRelayJudgerBroken
         expr: max(judge_relay_controller_problem{problem="judgers_at_fault"}) == 1
         labels: { severity: page }
         annotations:
-          summary: Several problems end in system errors; a worker is broken
-          action: The history of a waiting submission has the judge's message. Find the worker by its log and stop it. These errors cost no attempt.
+          summary: 'A worker is broken: submissions to several problems are ending in system errors'
+          action: >-
+            You can find the judge's message in the history of a waiting submission. Check the workers' logs to find the
+            broken one, and stop it. These errors don't count as attempts.
 
       - alert: JudgeRelayCheckerFailing
         expr: max(judge_relay_controller_problem{problem="checker_failing"}) == 1
         labels: { severity: page }
         annotations:
-          summary: The checker or interactor of a problem fails
-          action: The status of its tenant names the problem. Repair it and rejudge its submissions; otherwise they are parked.
+          summary: A problem's checker or interactor is failing
+          action: >-
+            The tenant's status shows which problem is affected. Fix it and rejudge its submissions, or they'll be
+            parked.
 
       - alert: JudgeRelayNoJudger
         expr: max(judge_relay_controller_problem{problem="no_judger"}) == 1
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: No worker is connected to the judge, or no sandbox works
-          action: Start the workers. With heng-controller and no observer key, this also fires when callbacks do not reach BASE_URL.
+          summary: No workers are connected to the judge, or no sandbox is working
+          action: >-
+            Start the workers. If you use heng-controller without an observer key, this alert also fires when callbacks
+            aren't reaching BASE_URL.
 
       - alert: JudgeRelaySandboxFailing
         expr: max(judge_relay_controller_problem{problem="sandbox_failing"}) == 1
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: A sandbox gets no jobs
-          action: The status names the sandbox and its fault. Mend that; the judger then uses the sandbox again by itself.
+          summary: A sandbox isn't getting any jobs
+          action: >-
+            The status shows the sandbox and its error. Once you fix the error, the judger automatically starts using
+            the sandbox again.
 
       - alert: JudgeRelayDifferentJudgers
         expr: max(judge_relay_controller_problem{problem="different_judgers"}) == 1
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: More than one judger gets jobs
-          action: Give each judger an address of its own, and all replicas the same HENG_BASE_URL.
+          summary: More than one judger is receiving jobs
+          action: >-
+            Give each judger its own address, and set the same HENG_BASE_URL on all replicas.
 
       - alert: JudgeRelayCallbacksBlocked
         expr: max(judge_relay_controller_problem{problem="callbacks_blocked"}) == 1
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: The active judger cannot reach the service
-          action: The status quotes the error. On the judger's host, check the way to BASE_URL.
+          summary: The active judger can't reach the service
+          action: >-
+            The status shows the error. Check that BASE_URL is reachable from the judger's host.
 
       - alert: JudgeRelayLinkFailing
         expr: max(judge_relay_controller_problem{problem="link_failing"}) == 1 unless max(judge_relay_breaker_open) == 1
@@ -247,7 +280,8 @@ groups:
         labels: { severity: page }
         annotations:
           summary: Jobs, test data or results keep failing on their way to or from the active judger
-          action: The status names the step and quotes the error. The submissions go on by themselves after the repair.
+          action: >-
+            The status shows the failing step and its error. Once you've fixed it, judging resumes automatically.
 
       # Other alerts explain a stall before the result. Replicas of 0.8.0 report one without its stage.
       - alert: JudgeRelayJudgingStalled
@@ -261,8 +295,10 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: 'Work is due, but makes no progress{{ with $labels.stage }} at the stage {{ . }}{{ end }}'
-          action: '"judge-relay status" names the actor, problem or endpoint, its last error, and a session that holds a lock.'
+          summary: "Work is due but isn't making progress{{ with $labels.stage }} at the {{ . }} stage{{ end }}"
+          action: >-
+            Run "judge-relay status" to see the affected actor, problem or endpoint, its last error, and any session
+            that's holding a lock.
 
       - alert: JudgeRelayLanguageMissing
         expr: >-
@@ -271,41 +307,47 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: Submissions wait for a language that works in no sandbox of the active judger
-          action: The status names the language. Repair its compiler, or start a judger that has it.
+          summary: Submissions are waiting for a language that doesn't work in any of the active judger's sandboxes
+          action: >-
+            The status shows which language is missing. Repair its compiler, or start a judger that supports it.
 
       - alert: JudgeRelayStandbyUnready
         expr: max(judge_relay_controller_problem{problem="standby_unready"}) == 1
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: A standby judger could not replace the active one
-          action: The status names the standby and the cause.
+          summary: A standby judger wouldn't be able to replace the active one
+          action: >-
+            The status shows which standby is affected and why.
 
       - alert: JudgeRelayStandbyLost
         expr: max(judge_relay_controller_problem{problem="standby_lost"}) == 1
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: No judger stands by any more
-          action: Start another judger, or check its log. If the active one fails too, verdicts stop.
+          summary: There's no longer a standby judger
+          action: >-
+            Start another judger or check the standby's log. If the active judger fails too, judging will stop.
 
       - alert: JudgeRelayCallbacksUndelivered
         expr: max(judge_relay_controller_problem{problem="undelivered_pile_up"}) == 1
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: Results pile up at the judge
-          action: Check that the judge reaches BASE_URL, and the callback addresses of its other clients. Jobs that it has lost stay in this count.
+          summary: Results are piling up at the judge
+          action: >-
+            Check that the judge can reach BASE_URL and the callback URLs of its other clients. This count also includes
+            jobs that the judge has lost.
 
       - alert: JudgeRelayReconcilerFindings
         expr: sum by (kind) (increase(judge_relay_reconciler_findings_total{kind!="astray"}[15m])) > 10
         labels: { severity: ticket }
         annotations:
-          summary: 'Lost work was found and is due again: {{ $value | humanize }} times {{ $labels.kind }}'
+          summary: 'Lost work was found and requeued {{ $value | humanize }} times (kind: {{ $labels.kind }})'
           action: >-
-            entries, events, stranded: Redis lost data; check why it restarted or was emptied. overdue: the judge loses jobs, or they take longer than
-            the JUDGE_RELAY_DEADLINE_ settings allow.
+            If the kind is "entries", "events" or "stranded", Redis has lost data, so check why it restarted or was
+            emptied. If it's "overdue", the judge is losing jobs, or they're taking longer than the
+            JUDGE_RELAY_DEADLINE_ settings allow.
 
       - alert: JudgeRelayAstray
         expr: sum(increase(judge_relay_reconciler_findings_total{kind="astray"}[15m])) > 0
@@ -319,8 +361,10 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: Own events wait because their Redis stream is full
-          action: Trim what your consumers have processed, or raise JUDGE_RELAY_OWN_STREAM_BYTES. Set it to 0 if nobody reads the stream.
+          summary: Own events are waiting because their Redis stream is full
+          action: >-
+            Trim the entries that your consumers have processed, or raise JUDGE_RELAY_OWN_STREAM_BYTES. Set it to 0 if
+            nobody reads the stream.
 
       - alert: JudgeRelaySlotInactive
         expr: max by (slot) (judge_relay_slot_active) == 0
@@ -329,25 +373,28 @@ groups:
         annotations:
           summary: 'Replication slot {{ $labels.slot }} has no reader'
           action: >-
-            Start or repair the slot's reader. If nobody needs the slot, remove it with pg_drop_replication_slot(). Set max_slot_wal_keep_size to protect the disk.
+            Start or repair the slot's reader. If nobody needs the slot, remove it with pg_drop_replication_slot(). To
+            protect the disk, set max_slot_wal_keep_size.
 
       - alert: JudgeRelaySlotBehind
         expr: max by (slot) (judge_relay_slot_retained_bytes) > 2^30
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: 'Replication slot {{ $labels.slot }} retains {{ $value | humanize1024 }}B'
+          summary: 'Replication slot {{ $labels.slot }} is retaining {{ $value | humanize1024 }}B'
           action: >-
-            Start or repair the slot's reader. If nobody needs the slot, remove it with pg_drop_replication_slot(). Set max_slot_wal_keep_size to protect the disk.
+            Start or repair the slot's reader. If nobody needs the slot, remove it with pg_drop_replication_slot(). To
+            protect the disk, set max_slot_wal_keep_size.
 
       - alert: JudgeRelaySlotGrowing
         expr: max by (slot) (judge_relay_slot_growth_bytes_per_second) > 300000
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: 'The log that slot {{ $labels.slot }} retains grows by {{ $value | humanize1024 }}B/s'
+          summary: 'The log retained by slot {{ $labels.slot }} is growing by {{ $value | humanize1024 }}B/s'
           action: >-
-            Start or repair the slot's reader. If nobody needs the slot, remove it with pg_drop_replication_slot(). Set max_slot_wal_keep_size to protect the disk.
+            Start or repair the slot's reader. If nobody needs the slot, remove it with pg_drop_replication_slot(). To
+            protect the disk, set max_slot_wal_keep_size.
 
       - alert: JudgeRelaySlotLosingWal
         expr: max by (slot, status) (judge_relay_slot_wal_status{status=~"unreserved|lost"}) == 1
@@ -356,16 +403,18 @@ groups:
         annotations:
           summary: 'Replication slot {{ $labels.slot }} is {{ $labels.status }}'
           action: >-
-            If it is unreserved, let its reader catch up now or raise max_slot_wal_keep_size. If it is lost, drop it and set its reader up again (docs/guides/cdc.md).
+            If the slot is unreserved, get its reader to catch up now or raise max_slot_wal_keep_size. If it's lost,
+            drop it and set up its reader from scratch (see docs/guides/cdc.md).
 
       - alert: JudgeRelayDeadRows
         expr: max by (table) (judge_relay_table_dead_rows > 1e6 > judge_relay_table_live_rows)
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: 'Most rows of {{ $labels.table }} are dead'
+          summary: 'Most of the rows in {{ $labels.table }} are dead'
           action: >-
-            Look for an old transaction or a replication slot that holds vacuum back, and check that autovacuum runs.
+            Look for an old transaction or a replication slot that's blocking vacuum, and check that autovacuum is
+            running.
 
       - alert: JudgeRelayTableGrowing
         expr: max by (table) (judge_relay_table_bytes > 10 * 2^30 > 2 * min_over_time(judge_relay_table_bytes[1d]))
@@ -374,34 +423,37 @@ groups:
         annotations:
           summary: 'Table {{ $labels.table }} has doubled within a day'
           action: >-
-            Check for a runaway publisher, for dead rows, and that RetentionSweeper works.
+            Look for a runaway publisher or dead rows, and check that RetentionSweeper is working.
 
       - alert: JudgeRelayDiskNearlyFull
         expr: max(judge_relay_disk_used_ratio) > 0.85
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: 'The disk of PostgreSQL is {{ $value | humanizePercentage }} full'
+          summary: "PostgreSQL's disk is {{ $value | humanizePercentage }} full"
           action: >-
-            Enlarge the disk, drop unused replication slots, or shorten the retention. The metrics table_bytes and slot_retained_bytes show what takes the space.
+            Enlarge the disk, drop unused replication slots, or shorten the retention periods. The table_bytes and
+            slot_retained_bytes metrics show what's taking up the space.
 
       - alert: JudgeRelayDiskFilling
         expr: min(judge_relay_disk_full_seconds) < 6 * 3600
         for: 10m
         labels: { severity: page }
         annotations:
-          summary: 'The disk of PostgreSQL will be full in {{ $value | humanizeDuration }}'
+          summary: "PostgreSQL's disk will be full in {{ $value | humanizeDuration }}"
           action: >-
-            Enlarge the disk, drop unused replication slots, or shorten the retention. The metrics table_bytes and slot_retained_bytes show what takes the space.
+            Enlarge the disk, drop unused replication slots, or shorten the retention periods. The table_bytes and
+            slot_retained_bytes metrics show what's taking up the space.
 
       - alert: JudgeRelayArchiveStalled
         expr: max(judge_relay_archive_oldest_seconds) > 3600
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: 'Expired rows are not being archived'
+          summary: Expired rows aren't being archived
           action: >-
-            Check that a replica has JUDGE_RELAY_ARCHIVE_DIRECTORY and can write there. To turn the archive off, run judge-relay archive stop.
+            Check that JUDGE_RELAY_ARCHIVE_DIRECTORY is set on a replica and that the replica can write to it. To turn
+            off archiving, run "judge-relay archive stop".
 
       - alert: JudgeRelayLedgerHole
         expr: >-
@@ -410,29 +462,30 @@ groups:
         for: 10m
         labels: { severity: page }
         annotations:
-          summary: '{{ $value }} committed submissions are unaccounted for: not waiting, not at the judge, not finished'
+          summary: "{{ $value }} committed submissions are unaccounted for: they aren't waiting, at the judge or finished"
           action: >-
-            The Reconciler scans all submissions and requeues orphaned ones; on large tables that takes a while. If the number stays, rows
-            were deleted manually or lost with a failover of PostgreSQL: compare with the judge's own records, and submit again with the same keys.
+            The Reconciler scans all submissions and requeues orphaned ones, which takes a while on large tables. If the
+            number doesn't go down, rows were deleted manually or lost in a PostgreSQL failover. Compare them with the
+            judge's own records, and resubmit them with the same idempotency keys.
 
       - alert: JudgeRelayCallbacksNotBelieved
         expr: sum by (outcome) (increase(judge_relay_callbacks_total{outcome=~"unknown_key|wrong_tag"}[10m])) > 0
         labels: { severity: ticket }
         annotations:
-          summary: 'Callbacks were refused: {{ $labels.outcome }}'
+          summary: 'Callbacks were rejected: {{ $labels.outcome }}'
           action: >-
-            unknown_key: a key was removed from JUDGE_RELAY_CALLBACK_KEYS too early, or replicas have different ones; put it back. wrong_tag: somebody
-            else calls this address.
+            For "unknown_key", either a key was removed from JUDGE_RELAY_CALLBACK_KEYS too early or the replicas have
+            different keys, so put the missing key back. For "wrong_tag", someone else is calling this address.
 
       - alert: JudgeRelayCallbacksWouldNotArrive
         expr: judge_relay_callbacks_would_arrive == 0
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: '{{ $labels.instance }} does not reach its own callback endpoint through BASE_URL'
+          summary: "{{ $labels.instance }} can't reach its own callback endpoint through BASE_URL"
           action: >-
-            GET /v1/status says what answers there instead. If verdicts still arrive, only this pod cannot reach BASE_URL; otherwise no verdict will
-            come until BASE_URL leads to the service.
+            GET /v1/status shows what's responding there instead. If verdicts are still arriving, it's only this pod
+            that can't reach BASE_URL. Otherwise, no verdicts will arrive until BASE_URL points to the service.
 
       - alert: JudgeRelayTokenExpiring
         expr: max(judge_relay_client_tokens{state="expiring"}) > 0
@@ -440,58 +493,71 @@ groups:
         for: 30m
         labels: { severity: ticket }
         annotations:
-          summary: A client's token that is in use expires within 14 days
-          action: Extend or replace it. "judge-relay status" names the token and has the commands.
+          summary: A client token that's in use expires within 14 days
+          action: >-
+            Extend or replace the token. Run "judge-relay status" to see which token it is and which commands to use.
 
       - alert: JudgeRelayTokenExpired
         expr: max(judge_relay_client_tokens{state="expired"}) > 0
         labels: { severity: page }
         annotations:
-          summary: A client's requests are refused because its token has expired
-          action: Extend or replace it, or revoke it if it is no longer needed. "judge-relay status" names the token and has the commands.
+          summary: A client's requests are being rejected because its token has expired
+          action: >-
+            Extend or replace the token, or revoke it if it's no longer needed. Run "judge-relay status" to see which
+            token it is and which commands to use.
 
       - alert: JudgeRelayWebhookFailing
         expr: max by (tenant, name) (judge_relay_webhook_endpoint_state{state="failing"}) > 0
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: 'Webhook endpoint {{ $labels.name }} of {{ $labels.tenant }} accepts no events'
-          action: Run "judge-relay status" for the command that shows the error. Sending continues by itself once the receiver works.
+          summary: "Webhook endpoint {{ $labels.name }} of tenant {{ $labels.tenant }} isn't accepting events"
+          action: >-
+            Run "judge-relay status" for the command that shows the error. Deliveries resume automatically once the
+            receiver is working.
 
       - alert: JudgeRelayWebhookDisabled
         expr: max by (tenant, name) (judge_relay_webhook_endpoint_state{state="disabled"}) > 0
         labels: { severity: page }
         annotations:
-          summary: 'Webhook endpoint {{ $labels.name }} of {{ $labels.tenant }} was disabled'
-          action: Repair the receiver and enable the endpoint before its events expire, or delete it. "judge-relay status" has the command.
+          summary: 'Webhook endpoint {{ $labels.name }} of tenant {{ $labels.tenant }} was disabled'
+          action: >-
+            Fix the receiver and enable the endpoint before its events expire, or delete the endpoint. "judge-relay
+            status" shows the command.
 
       - alert: JudgeRelaySandboxImpaired
         expr: sum by (sandbox) (increase(judge_relay_judger_unconfirmed_failures_total[15m])) > 3
         labels: { severity: ticket }
         annotations:
-          summary: Programs fail in the sandbox {{ $labels.sandbox }} through no fault of their own
-          action: These failures gave no verdicts. The judger's log names their kind. Check the load, the memory and the file store of that host.
+          summary: 'Programs are failing in sandbox {{ $labels.sandbox }} through no fault of their own'
+          action: >-
+            These failures didn't produce any verdicts. The judger's log shows what kind they were. Check that host's
+            load, memory and file store.
 
       - alert: JudgeRelayWebhookParked
         expr: sum(increase(judge_relay_webhook_requests_total{outcome="parked"}[1h])) > 0
         labels: { severity: ticket }
         annotations:
           summary: A webhook receiver keeps rejecting some events
-          action: The log names the endpoint and its tenant. Repair the receiver, then run "judge-relay webhooks repeat NAME --tenant TENANT --state parked".
+          action: >-
+            The log shows the endpoint and its tenant. Fix the receiver, then run "judge-relay webhooks repeat NAME
+            --tenant TENANT --state parked".
 
       - alert: JudgeRelayResultsFromNowhere
         expr: sum by (disposition) (increase(judge_relay_results_total{disposition=~"future|unknown"}[15m])) > 0
         labels: { severity: page }
         annotations:
-          summary: Results came for submissions or generations that PostgreSQL does not know
+          summary: Results arrived for submissions or generations that PostgreSQL doesn't know about
           action: >-
-            PostgreSQL has probably failed over and lost its last seconds. The results are kept in the table "results". Let your site submit again what it
-            misses, with the same keys; rejudge what has a "future" result.
+            PostgreSQL has probably failed over and lost its last few seconds of writes. The results are kept in the
+            "results" table. Have your site resend any missing submissions with the same idempotency keys, and rejudge
+            those that have a "future" result.
 
       - alert: JudgeRelayResultsSpilled
         expr: max(judge_relay_stream_length{stream="results"}) > 0
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: '{{ $value }} verdicts wait in Redis to be applied'
-          action: PostgreSQL does not take writes. Until it does, do not restart or empty Redis.
+          summary: '{{ $value }} verdicts are waiting in Redis to be applied'
+          action: >-
+            PostgreSQL isn't accepting writes. Until it does, don't restart or empty Redis.
