@@ -147,7 +147,7 @@ fn text(status: &Status) -> String {
         (JudgeKind::Heng, Some(all)) => {
             let load: usize = all.iter().map(|judger| judger.load).sum();
             let capacity: usize = all.iter().map(|judger| judger.capacity).sum();
-            format!("; {} workers hold {load} of at most {capacity} jobs", all.len())
+            format!("; {} workers are holding {load} jobs and can hold up to {capacity}", all.len())
         }
         _ => String::new(),
     };

@@ -14,7 +14,7 @@ fn an_operator_sets_a_watermark_and_sees_where_a_shadow_differs() {
         browser.run("document.querySelector('[name=live_from]').value = '2099-01-31T12:00:30'").await;
         browser.press("form[data-method=PATCH] button").await;
         browser.press("dialog button[value=yes]").await;
-        let warning = "Until 2099-01-31 12:00:30 UTC, new submissions are only shadows.";
+        let warning = "Until 2099-01-31 12:00:30 UTC, new submissions are only judged as shadows.";
         browser.until_it_says(warning).await;
         assert_eq!(dashboard.read("/v1/admin/cutover").await["contests"], json!(["spring", "final"]));
         dashboard.go("").await;

@@ -116,7 +116,7 @@ fn a_problem_is_rejudged_compared_and_applied_but_for_one_in_seven_clicks() {
         browser.press("[data-group=tests] summary").await;
         browser.write("[name='patch.test']", "{").await;
         let message = "document.querySelector(\"[name='patch.test']\").validationMessage";
-        browser.until(&format!("{message}.startsWith('This is not JSON')")).await;
+        browser.until(&format!("{message}.startsWith(`This isn't valid JSON`)")).await;
         // Backspace.
         browser.write("[name='patch.test']", "\u{e003}").await;
         browser.write("[name='patch.limits.user.runtime.cpuTime']", "2000").await;

@@ -136,7 +136,7 @@ async fn refusals_and_a_full_redis_are_named_while_postgresql_answers() {
                      create trigger fail before insert on judge_requests execute function fail()";
     environment.sql(full_disk).await;
     let refusal = environment.submission_response().await;
-    assert!(refusal.status == 503 && refusal.text.contains("the disk of PostgreSQL is full"), "{refusal:?}");
+    assert!(refusal.status == 503 && refusal.text.contains("PostgreSQL's disk is full"), "{refusal:?}");
     let status = environment.reports("postgres_disk_full").await;
     assert!(status.contains("Redis is full") && !status.contains("are accepted"), "{status}");
     environment.sql("drop trigger fail on judge_requests").await;
