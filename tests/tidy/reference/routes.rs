@@ -13,14 +13,15 @@ const TYPES: &str = "json.md";
 const USUAL_ANSWERS: [&str; 3] = ["401", "408", "415"];
 
 const INTRODUCTION: &str = "\
-This page and [JSON](json.md) show the [OpenAPI document](openapi.json). The service has it at `GET /openapi.json`, and
-`judge-relay openapi` prints it.
+This page lists the API's routes, and the [JSON](json.md) page describes their request and response bodies. Both are
+generated from the [OpenAPI document](openapi.json), which you can also get from `GET /openapi.json` or by running
+`judge-relay openapi`.
 
-A route with a permission needs the header `Authorization: Bearer TOKEN`, and answers 401 without a valid token. The
-environment's administrator may add `?tenant=` to choose another tenant.
+If a route lists a permission, send your token in the `Authorization: Bearer TOKEN` header. Without a valid token, you'll
+get a 401. If you use `JUDGE_RELAY_ADMIN_TOKEN`, you can add `?tenant=` to select a different tenant.
 
-An error is a [ProblemDetails](json.md#problemdetails) object. A body that comes too slowly gets 408, and one with the
-wrong content type or with compression 415.";
+Errors are returned as [ProblemDetails](json.md#problemdetails) objects. In addition to the statuses listed below, you'll
+get a 408 if the request body arrives too slowly, and a 415 if it's compressed or has the wrong content type.";
 
 pub fn blocks(document: &Value) -> Vec<String> {
     let endpoints = judge_relay_api::endpoints();
@@ -54,9 +55,9 @@ fn section(name: &str, operation: &Value, permission: Option<Permission>) -> Vec
         blocks.push(sentences(&[format!("{label}: {body}"), escaped(string(&request["description"]))]));
     }
     let parameters = items(&operation["parameters"]).filter(|parameter| parameter["name"] != "tenant");
-    blocks.push(table(["parameter", "in", "type", "meaning"], parameters.map(parameter)));
+    blocks.push(table(["Parameter", "Location", "Type", "Meaning"], parameters.map(parameter)));
     let answers = fields(&operation["responses"]).filter(|(status, _)| !USUAL_ANSWERS.contains(&status.as_str()));
-    blocks.push(table(["answer", "meaning"], answers.map(|(status, one)| [status.clone(), answer(one)])));
+    blocks.push(table(["Status", "Meaning"], answers.map(|(status, one)| [status.clone(), answer(one)])));
     blocks
 }
 

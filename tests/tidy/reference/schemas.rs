@@ -9,8 +9,8 @@ use super::{fields, items, string};
 const THIS_PAGE: &str = "";
 
 const INTRODUCTION: &str = "\
-The bodies of the [routes](routes.md) and the events, as the [OpenAPI document](openapi.json) has them. A field is
-required unless it is marked as optional.";
+This page describes the JSON that the [routes](routes.md) accept and return, along with the events. It's generated from
+the [OpenAPI document](openapi.json). Fields are required unless they're marked as optional.";
 
 /// The keywords of JSON Schema that restrict or show a value, with the words for them.
 const RULES: [(&str, &str); 8] = [
@@ -18,8 +18,8 @@ const RULES: [(&str, &str); 8] = [
     ("maximum", "Maximum"),
     ("minLength", "Minimum length"),
     ("maxLength", "Maximum length"),
-    ("minItems", "Minimum number"),
-    ("maxItems", "Maximum number"),
+    ("minItems", "Minimum number of items"),
+    ("maxItems", "Maximum number of items"),
     ("default", "Default"),
     ("example", "Example"),
 ];
@@ -31,12 +31,12 @@ pub fn blocks(document: &Value) -> Vec<String> {
         blocks.push(meaning_of(schema));
         if schema.get("allOf").is_some() {
             let bases = items(&schema["allOf"]).filter(|part| part.get("$ref").is_some());
-            blocks.extend(bases.map(|base| format!("It has all fields of {}.", type_of(base, THIS_PAGE))));
+            blocks.extend(bases.map(|base| format!("Includes all the fields of {}.", type_of(base, THIS_PAGE))));
         } else if schema.get("properties").is_none() {
-            blocks.push(format!("It is {}.", type_of(schema, THIS_PAGE)));
+            blocks.push(format!("The value is {}.", type_of(schema, THIS_PAGE)));
         }
         let parts = items(&schema["allOf"]).chain([schema]);
-        blocks.push(table(["field", "type", "meaning"], parts.flat_map(|part| rows("", part))));
+        blocks.push(table(["Field", "Type", "Meaning"], parts.flat_map(|part| rows("", part))));
     }
     blocks
 }
