@@ -59,7 +59,7 @@ enum Verb {
     Enable(Name),
     /// Stop sending to an endpoint.
     ///
-    /// Its events are held until their retention period ends.
+    /// Its events wait until you enable it again or retention deletes them.
     Disable(Name),
     /// Add a new secret and print it.
     ///

@@ -186,8 +186,7 @@ const JUDGE: &[Variable] = &[
     optional(
         "JUDGE_RELAY_RESERVE_MIN",
         "1",
-        "The service always allows at least this many jobs to wait at the judge. Raise this value if the judge has \
-         other clients.",
+        "The limit on jobs waiting at the judge never drops below this value. Raise it if the judge has other clients.",
     ),
     optional(
         "JUDGE_RELAY_LOST_AFTER_MS",

@@ -26,8 +26,8 @@ command! {
         pub lane: Option<String>,
         /// The parts of the request to replace. You can replace the whole of `data`, `dynamicFiles` or `test`,
         /// individual fields of `spj` or `interactor`, and individual `limits`. The patched request is validated like a
-        /// new submission, and the files for its cases must exist. You can't patch a submission for an uploaded
-        /// problem. It's rejudged with the problem's current version instead.
+        /// new submission, and it must still provide the files that its cases refer to. You can't patch a submission
+        /// for an uploaded problem. It's rejudged with the problem's current version instead.
         #[schema(value_type = Option<RequestPatch>)]
         pub patch: Option<Box<RawValue>>,
         /// The reason, in up to 128 characters. It's shown in the list of the submission's judgings.

@@ -107,7 +107,7 @@ impl NoticeCode {
                  current server. If that happens, you'll lose any data that's only on the current server.",
             ],
             ServerBarred => [
-                "PostgreSQL servers that have been ruled out as stale copies: {}",
+                "PostgreSQL servers that have been barred as stale copies: {}",
                 "These servers accepted writes alongside the primary for over a minute, so the service won't fail over \
                  to them. Turn them back into standbys. If the primary is gone for good, run {}. You'll lose any data \
                  that was only on the primary.",
@@ -298,8 +298,8 @@ impl NoticeCode {
             ],
             CheckerFailing => [
                 "The driver, checker or interactor of problem {} failed {} ago",
-                "Operators can see its error output on each affected submission. Fix the program and rejudge those \
-                 submissions, or they'll be parked after their last attempt.",
+                "Operators can see its error output on each affected submission. Fix the problem's program and rejudge \
+                 those submissions, or they'll be parked after their last attempt.",
             ],
             SystemErrors => [
                 "The latest submissions ended in system errors",
