@@ -52,7 +52,7 @@ query! {
         contest_id: Option<String> = id(),
         /// Only submissions in this course.
         course_id: Option<String> = id(),
-        /// With this id of the site's own. Repeat the parameter, up to 100 times, to match any of several.
+        /// utoipa ignores this comment because of `schema_with`, so the description is in the schema.
         #[param(schema_with = external_ids_schema)]
         external_id: Option<String> = id(),
         /// Only submissions in this lane.
@@ -262,7 +262,11 @@ async fn resolve(api: &Api, tenant: &str, query: QueryString<SubmissionsQuery>) 
 /// A plain array, because openapi-generator's Java client does not compile with a choice of string and array.
 fn external_ids_schema() -> utoipa::openapi::Array {
     use utoipa::PartialSchema;
-    utoipa::openapi::ArrayBuilder::new().items(String::schema()).max_items(Some(EXTERNAL_IDS_MAX)).build()
+    utoipa::openapi::ArrayBuilder::new()
+        .description(Some("Only submissions with this external ID. Repeat the parameter to match any of several IDs."))
+        .items(String::schema())
+        .max_items(Some(EXTERNAL_IDS_MAX))
+        .build()
 }
 
 #[cfg(test)]
