@@ -1,4 +1,4 @@
-"""A judge's back end. It may crash at any line: `python example.py [PROBLEM LANGUAGE FILE]` continues the work."""
+"""A judge's backend. It may crash at any line: `python example.py [PROBLEM LANGUAGE FILE]` continues the work."""
 
 import os
 import sqlite3

@@ -1,7 +1,7 @@
 -- Leverage's finished submissions, for `judge-relay submissions import`. For MariaDB.
 --
 -- It builds requests for C and C++ on problems with 1 to 1,000 cases and no checker. Adapt the two URLs, the languages,
--- the limits and the checkers, so that a request equals the one that your back end would send. If your version has no
+-- the limits and the checkers, so that a request equals the one that your backend would send. If your version has no
 -- column checkerCode, remove that condition.
 select
     s.id, s.userId, s.problemId, s.contestId, s.courseId, s.status, s.createdAt, s.updatedAt as judged_at,

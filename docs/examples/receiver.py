@@ -9,7 +9,7 @@ import time
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 KEY = base64.b64decode(os.environ["WEBHOOK_SECRET"].removeprefix("whsec_"))
-# A real back end stores each id in its database, in the same transaction as the verdict.
+# A real backend stores each id in its database, in the same transaction as the verdict.
 seen: set[str] = set()
 
 

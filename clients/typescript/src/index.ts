@@ -88,7 +88,7 @@ export class RelayError extends Error {
 
 /** One tenant's access. */
 export class Relay {
-  /** The typed routes of a back end, without retries or a timeout. */
+  /** The typed routes of a backend, without retries or a timeout. */
   readonly api: Client<Routes>;
   private readonly timeoutSeconds: number;
 

@@ -9,7 +9,7 @@ named_enum! {
     /// The role of a token.
     #[derive(Default, ToSchema)]
     pub enum Role {
-        /// The site's back end: submits, and reads its tenant's submissions.
+        /// The site's backend: submits, and reads its tenant's submissions.
         #[default]
         Client = "client",
         /// Reads its tenant's submissions and the service's status.
