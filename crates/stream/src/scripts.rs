@@ -56,8 +56,8 @@ pub(super) async fn load(connection: &MultiplexedConnection) -> RedisResult<()> 
 }
 
 /// Appends entries unless their deduplication key says that they are there. KEYS: stream and deduplication key of each entry.
-/// ARGV: time to live, then for each entry the number of field texts and the texts. Atomic per entry: a failed append takes its
-/// deduplication key away again, so the next try is not swallowed.
+/// ARGV: time to live, then for each entry the number of field texts and the texts. An entry's deduplication key is
+/// only set after its append has succeeded, so a failed append doesn't swallow the next try.
 pub(super) static APPEND: LazyLock<Script> = LazyLock::new(|| {
     script(
         r"
