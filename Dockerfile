@@ -18,6 +18,11 @@ COPY Cargo.toml Cargo.lock build.rs ./
 COPY migrations migrations
 COPY crates crates
 COPY src src
+# So is the manual.
+COPY README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md actors.md LICENSE-APACHE LICENSE-MIT ./
+COPY book/SUMMARY.md book/
+COPY docs docs
+COPY clients clients
 # Without the demo, the benchmarks and the drills on private stores, which need servers that the image lacks.
 # The cache saves compiling third-party crates. Ours are always cleaned out first, because COPY keeps timestamps, and
 # Cargo would miss an edited file that looks older than the cached build.

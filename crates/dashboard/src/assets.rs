@@ -24,6 +24,8 @@ const SCRIPTS: &str = concat!(
     include_str!("assets/problems.js"),
     include_str!("assets/grading.js"),
     include_str!("assets/grades.js"),
+    include_str!("assets/erasure.js"),
+    include_str!("assets/openers.js"),
     include_str!("assets/chooser.js"),
     include_str!("assets/copy.js"),
     include_str!("assets/tables.js"),
@@ -45,6 +47,7 @@ const STYLES: &str = concat!(
     include_str!("assets/overview.css"),
     include_str!("assets/actors.css"),
     include_str!("assets/charts.css"),
+    include_str!("assets/manual.css"),
 );
 
 /// Name in the URL, content type and text. The names stay the same across versions, for rolling updates.

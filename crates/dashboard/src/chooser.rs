@@ -5,12 +5,13 @@ use judge_relay_api::Api;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::query::Parameters;
 use judge_relay_store::reports::names::NameKind;
-use judge_relay_store::reports::search::choices;
+use judge_relay_store::reports::search::choices::{self, Scopes};
 use maud::{Markup, html};
 use serde_json::json;
 
 use crate::context::PageContext;
 use crate::labels::Label as L;
+use crate::panels;
 
 /// How many matches a field offers.
 const OFFERED_MAX: i64 = 20;
@@ -53,6 +54,13 @@ fn input(context: &PageContext, name: &str, kind: NameKind, is_new: IsNew) -> Ma
             data-choices=(context.to(&format!("choices?kind={}", kind.as_str())))
             data-which=(context.label(L::WhichIsMeant)) data-as-typed=(context.label(L::UseAsId));
     } }
+}
+
+/// The tenant's contests and courses. They're only suggestions, so a slow query leaves them out.
+pub(crate) async fn scopes(context: &PageContext) -> Scopes {
+    let tenant = context.caller.tenant.clone();
+    let scopes = panels::load(context, &context.caller.tenant, async move |pool| choices::scopes(pool, &tenant).await);
+    scopes.await.last().cloned().unwrap_or_default()
 }
 
 /// `/dashboard/choices`: the ids and names of a `kind` that match the text `q`, as JSON. Without a text, the recent ones.

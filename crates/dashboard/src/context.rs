@@ -15,10 +15,10 @@ use url::form_urlencoded::{Serializer, parse};
 use super::labels::{Label, fill};
 use super::messages::message_of_judge;
 use super::panels::Panels;
-use super::parts::{verbatim, with_code};
+use super::parts::verbatim;
 use super::preferences::{Preferences, zone_of};
-use super::session;
 use super::zone::parse_local;
+use super::{manual, session};
 
 /// The input of every page.
 pub(super) struct PageContext {
@@ -96,7 +96,7 @@ impl PageContext {
     pub(super) fn message(&self, text: &str) -> Markup {
         match message_of_judge(text) {
             Some(message) => html! { (self.label(Label::JudgeRefusedBecause)) " " (verbatim(&message)) },
-            None => with_code(&self.preferences.message(text)),
+            None => manual::with_links(&self.page, &self.preferences.message(text)),
         }
     }
 

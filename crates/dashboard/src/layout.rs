@@ -15,12 +15,13 @@ use super::assets::address;
 use super::context::{PageContext, root};
 use super::counts::Counts;
 use super::labels::{Label as L, Language, script_labels};
+use super::manual;
 use super::navigation::{self, icon};
 use super::parts::verbatim;
 use super::preferences::Preferences;
 
 /// The content security policy: no inline code, no other origins, no framing.
-const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
+pub(super) const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
                       form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
 /// The content of a page.
@@ -54,7 +55,10 @@ pub(super) async fn guarded(
 ) -> Result<ServiceResponse<impl MessageBody>, actix_web::Error> {
     let mut response = next.call(request).await?;
     let headers = response.headers_mut();
-    headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
+    // Only the manual's diagrams have their own.
+    if !headers.contains_key(CONTENT_SECURITY_POLICY) {
+        headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
+    }
     headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     headers.insert(REFERRER_POLICY, HeaderValue::from_static("same-origin"));
     headers.insert(VARY, HeaderValue::from_static("Accept, Cookie"));
@@ -89,12 +93,18 @@ pub(super) fn document(context: &PageContext, page: &Page, counts: &Counts) -> M
                     @if !is_wall { button.plain.menu popovertarget="menu" aria-label=(context.label(L::Menu)) { (icon("menu")) } }
                     a.brand href=(context.to("")) { img src={ (root(&context.page)) (address("icon.svg")) } alt="" width="22" height="22"; "judge-relay" }
                     @if !is_wall {
-                        a #palette href=(context.to("submissions")) data-audit=(context.to("audit")) aria-keyshortcuts="Control+K Meta+K" {
+                        a #palette href=(context.to("submissions")) data-audit=(context.to("audit")) data-places=(context.to("places"))
+                            aria-keyshortcuts="Control+K Meta+K" {
                             (icon("search")) span { (context.label(L::PaletteTitle)) } kbd aria-hidden="true" { "Ctrl K" }
                         }
                         a.badge.bad #urgent-count href={ (context.to("")) "#notices" } data-poll=(context.to("counts")) { (counts.urgent) }
                     }
                     (status(context, page))
+                    @if !is_wall {
+                        a #help href=(manual::address(&context.page, navigation::help(context))) target="_blank" data-command=(context.label(L::Manual)) {
+                            (icon("help")) span { (context.label(L::Help)) }
+                        }
+                    }
                 }
                 @if !is_wall {
                     aside.side #menu popover aria-label=(context.label(L::Menu)) {
@@ -145,10 +155,26 @@ fn account(context: &PageContext) -> Markup {
 
 /// The document for signing in, and for errors that leave no reader or no database for the menu.
 pub(super) fn plain(preferences: &Preferences, page: &str, body: &Markup) -> Markup {
+    without_menu(preferences, page, preferences.label(L::DashboardTitle), body)
+}
+
+/// The document for a page of the manual, which is only in English.
+pub(super) fn manual(preferences: &Preferences, page: &str, title: &str, content: &Markup) -> Markup {
+    let body = html! {
+        nav.tabs {
+            a href=(root(page)) { (preferences.label(L::DashboardTitle)) }
+            a href=(manual::address(page, manual::INDEX)) aria-current="true" { (preferences.label(L::Manual)) }
+        }
+        article.sheet.manual lang="en" { (content) }
+    };
+    without_menu(preferences, page, title, &body)
+}
+
+fn without_menu(preferences: &Preferences, page: &str, title: &str, body: &Markup) -> Markup {
     html! {
         (DOCTYPE)
         html lang=(preferences.language.word()) data-colours=[preferences.colours] {
-            (head(*preferences, page, preferences.label(L::DashboardTitle)))
+            (head(*preferences, page, title))
             body { div.alone { main #main { (body) } (foot(*preferences, page, "")) } }
         }
     }
@@ -166,6 +192,7 @@ fn foot(preferences: Preferences, page: &str, query: &str) -> Markup {
     html! {
         footer {
             span translate="no" { "judge-relay " (judge_relay_base::version::get()) }
+            a href=(manual::address(page, manual::INDEX)) { (preferences.label(L::Manual)) }
             span {
                 @for language in Language::ALL {
                     @if language == preferences.language { b { (language.name()) } } @else {

@@ -10,9 +10,11 @@ mod download;
 mod labels;
 mod layout;
 mod live;
+mod manual;
 mod messages;
 mod navigation;
 mod pages;
+mod palette;
 mod panels;
 mod parts;
 mod phrases;
@@ -59,6 +61,7 @@ fn pages_and_actions() -> Scope<
         .route("/sign-out", web::post().to(session::sign_out))
         .route("/look", web::get().to(choose_preferences))
         .route("/translate", web::post().to(messages::translate))
+        .service(web::resource("/manual/{path:.*}").route(web::get().to(manual::file)))
         .service(actions)
         .service(page())
         .wrap(from_fn(session::as_bearer))
@@ -76,10 +79,14 @@ async fn to_the_first_page() -> HttpResponse {
     HttpResponse::PermanentRedirect().insert_header((LOCATION, "dashboard/")).finish()
 }
 
+/// The path below `/dashboard/`. It stays encoded, because relative links count its slashes, and an id may contain one.
+fn page_of(request: &HttpRequest) -> &str {
+    request.path().splitn(3, '/').nth(2).unwrap_or_default()
+}
+
 /// Serves a page, or its live updates if the browser asks for server-sent events.
 async fn show(api: web::Data<Api>, request: HttpRequest) -> HttpResponse {
-    // The path stays encoded, because relative links count its slashes, and an id may contain one.
-    let page = request.path().splitn(3, '/').nth(2).unwrap_or_default().to_owned();
+    let page = page_of(&request).to_owned();
     let follows =
         request.headers().get(ACCEPT).is_some_and(|accept| accept.as_bytes() == live::EVENT_STREAM.as_bytes());
     if follows {
@@ -92,6 +99,8 @@ async fn show(api: web::Data<Api>, request: HttpRequest) -> HttpResponse {
         download::respond(&api, &request, &page).await
     } else if page == "choices" {
         chooser::choices(&api, &request).await
+    } else if page == "places" {
+        palette::places(&api, &request).await
     } else {
         let rendered = rendered(&api, &request, &page).await;
         rendered.map(|Rendered { context, page, counts }| {

@@ -1,74 +1,91 @@
-//! The navigation. The command palette offers the same links.
+//! The menu, and each page's place in the manual. The command palette offers the same links.
 
-use judge_relay_api::auth::Permission;
+use judge_relay_api::auth::Permission::{self, ManageTokens, Operate, ReadStatus};
 use maud::{Markup, html};
 
 use super::context::PageContext;
 use super::counts::Counts;
 use super::labels::Label as L;
 
-/// The path and name of a page, and who may see it.
-type MenuLink = (&'static str, L, Permission);
+/// A page's path, its name, who may see it, and where its Help link leads.
+type MenuLink = (&'static str, L, Permission, &'static str);
 
-const MENU: &[(L, &[MenuLink])] = &[
+/// The links that are always in view. A page whose link shows a count belongs here.
+const EVERYDAY: &[MenuLink] = &[
+    ("", L::Overview, ReadStatus, DASHBOARD_GUIDE),
+    ("problems", L::UploadedProblems, ReadStatus, "docs/guides/problems.md"),
+    ("submissions", L::Submissions, ReadStatus, "docs/guides/dashboard.md#search"),
+    ("grading", L::Grading, Operate, "docs/start/course.md#3-grade-the-download"),
+    ("results", L::Results, ReadStatus, "docs/guides/results.md"),
+    ("rejudges", L::Rejudges, ReadStatus, "docs/guides/rejudging.md"),
+    ("dead-letters", L::DeadLetters, ReadStatus, "docs/operating/operations.md#retry-parked-submissions"),
+];
+
+/// The groups that are collapsed, except on their own pages.
+const GROUPS: [(L, &[MenuLink]); 2] = [
     (
-        L::GroupJudging,
+        L::GroupSystem,
         &[
-            ("", L::Overview, Permission::ReadStatus),
-            ("submissions", L::Submissions, Permission::ReadStatus),
-            ("rejudges", L::Rejudges, Permission::ReadStatus),
-            ("lanes", L::Lanes, Permission::ReadStatus),
-            ("charts", L::Charts, Permission::ReadStatus),
+            ("lanes", L::Lanes, ReadStatus, "docs/operating/fair-order.md"),
+            ("charts", L::Charts, ReadStatus, "docs/operating/monitoring.md#statistics"),
+            ("actors", L::Actors, ReadStatus, "actors.md"),
+            ("relay", L::Relay, ReadStatus, "actors.md"),
+            ("quarantine", L::Quarantine, ReadStatus, "docs/operating/operations.md#clear-the-quarantine"),
+            ("replays", L::EventReplays, ReadStatus, "docs/operating/operations.md#replay-events"),
         ],
     ),
-    (
-        L::GroupCourse,
-        &[
-            ("problems", L::UploadedProblems, Permission::ReadStatus),
-            ("grading", L::Grading, Permission::Operate),
-            ("results", L::Results, Permission::ReadStatus),
-        ],
-    ),
-    (
-        L::GroupRecovery,
-        &[
-            ("dead-letters", L::DeadLetters, Permission::ReadStatus),
-            ("quarantine", L::Quarantine, Permission::ReadStatus),
-            ("replays", L::EventReplays, Permission::ReadStatus),
-        ],
-    ),
-    (L::GroupSystem, &[("actors", L::Actors, Permission::ReadStatus), ("relay", L::Relay, Permission::ReadStatus)]),
     (
         L::GroupAdministration,
         &[
-            ("audit", L::Audit, Permission::ReadStatus),
-            ("cutover", L::Cutover, Permission::ReadStatus),
-            ("webhooks", L::Webhooks, Permission::ManageTokens),
-            ("tokens", L::Tokens, Permission::ManageTokens),
+            ("tokens", L::Tokens, ManageTokens, "docs/reference/security.md"),
+            ("webhooks", L::Webhooks, ManageTokens, "docs/guides/webhooks.md"),
+            ("audit", L::Audit, ReadStatus, "docs/operating/operations.md#see-who-did-what"),
+            ("cutover", L::Cutover, ReadStatus, "docs/guides/cutover.md"),
         ],
     ),
 ];
 
-/// Whether the reader may see the entry of the menu that this address belongs to.
+const DASHBOARD_GUIDE: &str = "docs/guides/dashboard.md";
+
+/// The link of the menu that this address belongs to.
+fn link_of(address: &str) -> Option<&'static MenuLink> {
+    let mut links = EVERYDAY.iter().chain(GROUPS.iter().flat_map(|(_, links)| *links));
+    links.find(|(path, ..)| address.split(['/', '?']).next() == Some(path))
+}
+
+/// Whether the reader may see the link that this address belongs to.
 pub(super) fn may_open(context: &PageContext, address: &str) -> bool {
-    let entry = address.split(['/', '?']).next().unwrap_or_default();
-    let mut links = MENU.iter().flat_map(|(_, links)| links.iter());
-    links.all(|(place, _, permission)| *place != entry || context.caller.may(*permission))
+    link_of(address).is_none_or(|(_, _, permission, _)| context.caller.may(*permission))
+}
+
+/// The place in the manual that explains the current page.
+pub(super) fn help(context: &PageContext) -> &'static str {
+    match context.page.split_once('/') {
+        Some(("submissions", _)) => "docs/guides/explanations.md",
+        Some(("runs", _)) => "docs/guides/runs.md",
+        _ => link_of(&context.page).map_or(DASHBOARD_GUIDE, |(.., help)| help),
+    }
 }
 
 /// The links to the pages that the reader may see.
 pub(super) fn links(context: &PageContext, counts: &Counts) -> Markup {
-    let here = context.page.split('/').next().unwrap_or_default();
-    html! {
-        nav aria-label=(context.label(L::Pages)) { @for (group, links) in MENU {
-            p { (context.label(*group)) }
-            @for (place, label, _) in links.iter().filter(|(_, _, permission)| context.caller.may(*permission)) {
-                a href=(context.to(place)) data-command=(context.label(*group)) aria-current=[(here == *place).then_some("page")] {
-                    (icon(place)) (context.label(*label))
-                    @if *place == "dead-letters" { " " span.badge.bad #parked-count { (counts.parked) } }
-                }
+    let here = link_of(&context.page);
+    let list = |group: L, links: &[MenuLink]| {
+        html! { @for link @ (path, label, permission, _) in links { @if context.caller.may(*permission) {
+            a href=(context.to(path)) data-command=(context.label(group)) aria-current=[(here == Some(link)).then_some("page")] {
+                (icon(path)) (context.label(*label))
+                @if *path == "dead-letters" { " " span.badge.bad #parked-count { (counts.parked) } }
             }
-        } }
+        } } }
+    };
+    html! {
+        nav aria-label=(context.label(L::Pages)) {
+            (list(L::Pages, EVERYDAY))
+            // Their shared name keeps at most one group open, so the menu fits a small screen.
+            @for (group, links) in GROUPS { details name="menu" open[here.is_some_and(|here| links.contains(here))] {
+                summary { (context.label(group)) } (list(group, links))
+            } }
+        }
     }
 }
 
@@ -95,6 +112,7 @@ pub(super) fn icon(name: &str) -> Markup {
         "tokens" => "M8 11a3 3 0 1 1-6 0 3 3 0 0 1 6 0M7 9l6.5-6.5M11.5 4.5l2 2",
         "menu" => "M2 4h12M2 8h12M2 12h12",
         "search" => "M11.5 7a4.5 4.5 0 1 1-9 0 4.5 4.5 0 0 1 9 0M10.5 10.5 14 14",
+        "help" => "M14.5 8a6.5 6.5 0 1 1-13 0 6.5 6.5 0 0 1 13 0M6.2 6.4A1.8 1.8 0 1 1 8 8.2V9M8 11.2v.1",
         "clock" => "M14 8A6 6 0 1 1 2 8a6 6 0 0 1 12 0M8 4.5V8l2.5 1.5",
         _ => "M2 5h12l-3-3M14 11H2l3 3",
     };

@@ -172,6 +172,28 @@ impl Button<'_> {
     }
 }
 
+/// A page's title and purpose, with its buttons or links.
+pub(super) fn header(context: &PageContext, title: L, purpose: L, actions: &Markup) -> Markup {
+    html! { div.lead { div { h1 { (context.label(title)) } p.quiet { (context.label(purpose)) } } (actions) } }
+}
+
+/// A form that stays out of sight until its [`opener`] is pressed, or the URL's fragment is its ID.
+pub(super) fn on_demand(context: &PageContext, id: &str, title: L, form: &Markup) -> Markup {
+    html! { @if context.may_operate() { details.sheet.on-demand id=(id) { summary { (context.label(title)) } (form) } } }
+}
+
+/// The button that opens such a form. Only operators see either.
+pub(super) fn opener(context: &PageContext, id: &str, label: L, looks: &str) -> Markup {
+    html! { @if context.may_operate() { button.(looks) type="button" data-opens=(id) { (context.label(label)) } } }
+}
+
+/// The less common fields of a filter. They're collapsed unless one of the parameters in `names` is set.
+pub(super) fn more_filters(context: &PageContext, names: &[&str], fields: &Markup) -> Markup {
+    html! { details.more-filters open[names.iter().any(|name| !context.given(name).is_empty())] {
+        summary { (context.label(L::MoreFilters)) } div.bar { (fields) }
+    } }
+}
+
 /// The placeholder of an empty table.
 pub(super) fn empty(context: &PageContext, label: L) -> Markup {
     html! { p.empty { (context.label(label)) } }

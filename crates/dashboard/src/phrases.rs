@@ -6,7 +6,8 @@ use maud::{Markup, html};
 
 use super::context::PageContext;
 use super::labels::Language;
-use super::parts::{verbatim, with_code};
+use super::manual::with_links;
+use super::parts::verbatim;
 use super::preferences::Preferences;
 use super::translations::{actors, history, notices, stage, status};
 
@@ -57,7 +58,7 @@ impl Preferences {
 impl PageContext {
     /// A phrase for a page: names stay as they are, commands are code, and times and ids are short.
     pub(super) fn phrase(&self, phrase: &Phrase) -> Markup {
-        html! { @for (text, value) in phrase.pieces(self.preferences.text(phrase.text)) { (with_code(text)) (self.value(value)) } }
+        html! { @for (text, value) in phrase.pieces(self.preferences.text(phrase.text)) { (with_links(&self.page, text)) (self.value(value)) } }
     }
 
     fn value(&self, value: &Argument) -> Markup {
@@ -111,6 +112,12 @@ mod tests {
             let [english, chinese] = Language::ALL.map(|language| wording(text, language));
             assert!(!chinese.is_ascii() || !english.contains(char::is_alphabetic), "{text:?}");
             assert_eq!(values(english), values(chinese), "{text:?}");
+            for shown in [english, chinese].map(|wording| with_links("", wording).0) {
+                assert!(
+                    !shown.replace("href=\"./manual/docs/", "").contains("docs/"),
+                    "a path didn't become a link: {shown}"
+                );
+            }
             assert!(values(english).is_subset(&values(text.english())), "{text:?}");
         }
     }

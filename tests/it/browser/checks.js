@@ -33,7 +33,7 @@ const UNWANTED = [
 function checkWords(text, unwanted = UNWANTED) {
   for (const [pattern, what] of unwanted) if (pattern.test(text)) faults.push(`${what}: ${text}`);
 }
-for (const code of document.querySelectorAll('code')) checkWords(code.textContent, UNWANTED.slice(0, 2));
+for (const code of document.querySelectorAll('code:not(.manual *)')) checkWords(code.textContent, UNWANTED.slice(0, 2));
 for (const { dataset } of document.querySelectorAll('form.act')) checkWords(`${dataset.confirm} ${dataset.ask}`);
 
 // Text of users, code and names are marked. Any other English word on a Chinese page lacks its translation,

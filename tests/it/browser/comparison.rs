@@ -26,7 +26,7 @@ fn corrected_tests_are_uploaded_compared_and_applied_although_one_submission_han
         let upload = async |version: usize| {
             let path = folder.path().join(format!("{version}.zip"));
             std::fs::write(&path, zip_of_pairs(&[("1 2", "3"), ("2 2", "4")][..version])).unwrap();
-            browser.press("details:has(> form[data-uploading]) > summary").await;
+            browser.press("[data-opens=upload]").await;
             if version == 1 {
                 browser.write("[name=problem_id]", "sum").await;
                 browser.write("[name=time_limit_ms]", "60000").await;
@@ -111,9 +111,9 @@ fn limits_and_a_checker_are_changed_in_the_form_and_a_hanging_row_is_cancelled()
         jury::submit(dashboard, 1, 0, 0, ACCEPTED).await;
         until(&database, VERDICTS, "a").await;
         rows(&database, "update judge_requests set body = replace(body, 'verdict: accepted', 'verdict: never')").await;
-        dashboard.go("rejudges").await;
+        dashboard.open_form("rejudges").await;
         browser.write("[name='selection.problem_id']", "800").await;
-        browser.press("form.act summary").await;
+        browser.press("form.act > details:not(.more-filters) > summary").await;
         browser.write("[name='patch.limits.user.runtime.cpuTime']", "2500").await;
         browser.write("[name='patch.limits.user.runtime.memory']", "512").await;
         browser.press("[data-group=spj] summary").await;
@@ -151,7 +151,7 @@ fn a_new_score_is_not_called_a_new_verdict() {
         let database = connect(dashboard.app.database_url()).await;
         jury::submit(dashboard, 1, 0, 0, ACCEPTED).await;
         until(&database, VERDICTS, "a").await;
-        dashboard.go("rejudges").await;
+        dashboard.open_form("rejudges").await;
         browser.write("[name='selection.problem_id']", "800").await;
         browser.press("form.act button").await;
         browser.press("dialog button[value=yes]").await;

@@ -116,6 +116,9 @@ impl Browser {
         let started = Instant::now();
         loop {
             let element = self.until(&format!("document.querySelector({})", json!(selector))).await;
+            // The driver doesn't scroll to an element that's behind the top bar.
+            self.run(&format!("document.querySelector({})?.scrollIntoView({{ block: 'nearest' }})", json!(selector)))
+                .await;
             let path = format!("/element/{}/click", element[ELEMENT].as_str().unwrap());
             let response = self.send(&path, &json!({})).await;
             let value = &response.json()["value"];

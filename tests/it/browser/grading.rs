@@ -47,7 +47,7 @@ fn a_teacher_grades_a_download() {
         upload("1").await;
 
         dashboard.go("problems").await;
-        browser.press("main summary").await;
+        browser.press("[data-opens=upload]").await;
         browser.write("[name=zip]", &file("all.zip")).await;
         browser.press("form[data-uploading] button").await;
         browser.press("dialog a").await;
@@ -131,7 +131,7 @@ fn a_teacher_corrects_a_wrong_case_in_one_tab() {
             [("en", "cs1", "fails cases 2, 3: wrong answer"), ("zh", "cs2", "未通过测试点 2, 3：答案错误")]
         {
             dashboard.go(&format!("look?language={language}&to=problems")).await;
-            browser.press("main summary").await;
+            browser.press("[data-opens=upload]").await;
             browser.write("[name=zip]", &file("twice.zip")).await;
             browser.write("[name=points]", "10").await;
             browser.press("form[data-uploading] button").await;

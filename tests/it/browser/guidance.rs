@@ -1,13 +1,27 @@
 //! The dashboard says what to do: on a new installation, after a mistake, and while a notice is urgent.
 
 use super::{json, on_dashboard};
+use crate::harness::database::until;
 
 const MARKED: &str = "[...document.querySelectorAll('[aria-invalid=true]')].map((field) => field.name)";
 
 #[test]
-fn a_mistake_is_named_by_its_label() {
+fn a_new_user_is_shown_what_to_do_and_a_mistake_is_named_by_its_label() {
     on_dashboard(async |dashboard| {
         let browser = &dashboard.browser;
+        // The lanes are in the longest group. A browser's own bars leave this much of a screen of 1366 × 768.
+        browser.size(1366, 650).await;
+        let menu = "const menu = document.querySelector('#menu'); return menu.scrollHeight - menu.clientHeight";
+        assert_eq!(browser.run(menu).await, 0);
+        browser.write("tr[data-key=default] [name=in_flight_cap]", "7\n").await;
+        browser.until("/Cap\\s+7/.test(document.querySelector('dialog')?.innerText)").await;
+        browser.press("dialog button[value=yes]").await;
+        until(&dashboard.app.database.client, "select name from lanes where in_flight_cap = 7", "default").await;
+
+        dashboard.go("").await;
+        dashboard.check("first-steps").await;
+        browser.press("#first-steps a").await;
+        browser.until("document.activeElement.name === 'zip'").await;
         dashboard.go("submissions").await;
         browser.until_it_says("Upload a problem first").await;
         dashboard.go("submissions?user_id=ann").await;
@@ -20,7 +34,7 @@ fn a_mistake_is_named_by_its_label() {
         browser.press("#wrong-filters a").await;
         browser.until("location.search === '?contest_id=spring'").await;
 
-        dashboard.go("rejudges").await;
+        dashboard.open_form("rejudges").await;
         browser.press("form.act button").await;
         browser.until_it_says("Fill in at least one of these fields: Problem, User, Contest, Course").await;
         browser.press("dialog button").await;
@@ -30,7 +44,7 @@ fn a_mistake_is_named_by_its_label() {
         browser.until_it_says("0 match.").await;
         assert_eq!(browser.run(&format!("return {MARKED}")).await, json!([]));
 
-        dashboard.go("tokens").await;
+        dashboard.open_form("tokens").await;
         browser.write("main [name=name]", "site").await;
         browser.run("document.querySelector('[name=expires_at]').value = '2020-01-01T10:00'").await;
         browser.press("form.act button").await;

@@ -86,7 +86,9 @@ fn a_problem_is_rejudged_compared_and_applied_but_for_one_in_seven_clicks() {
         browser.clicks();
 
         browser.press("nav a[href$=rejudges]").await;
-        browser.write("[name='selection.problem_id']", "shortest path").await;
+        browser.press("[data-opens]").await;
+        browser.until("document.activeElement.name === 'selection.problem_id'").await;
+        browser.keys("shortest path").await;
         browser.press("form.act button").await;
         browser.until_it_says("3 match. They are judged again for comparison.").await;
         browser.press("dialog button[value=yes]").await;
@@ -110,9 +112,9 @@ fn a_problem_is_rejudged_compared_and_applied_but_for_one_in_seven_clicks() {
         browser.until_it_says("This is a hidden submission").await;
         browser.until("document.querySelector('#source pre') && !document.querySelector('main form.act')").await;
 
-        dashboard.go("rejudges").await;
+        dashboard.open_form("rejudges").await;
         browser.write("[name='selection.problem_id']", "800").await;
-        browser.press("form.act summary").await;
+        browser.press("form.act > details:not(.more-filters) > summary").await;
         browser.press("[data-group=tests] summary").await;
         browser.write("[name='patch.test']", "{").await;
         let message = "document.querySelector(\"[name='patch.test']\").validationMessage";
@@ -138,7 +140,7 @@ fn the_box_in_the_header_covers_all_pages_and_the_confirmation_lists_what_is_app
         until(&database, verdicts, "aaaaa").await;
         rows(&database, "update judge_requests set body = regexp_replace(body, 'verdict: [a-z]+', 'verdict: wa')")
             .await;
-        dashboard.go("rejudges").await;
+        dashboard.open_form("rejudges").await;
         browser.write("[name='selection.problem_id']", "800").await;
         browser.press("form.act button").await;
         browser.press("dialog button[value=yes]").await;

@@ -101,6 +101,12 @@ impl Dashboard {
         self.browser.go(&format!("{}/dashboard/{page}", self.dashboard_url)).await;
     }
 
+    /// Goes to a page and presses the button in its header that opens its form.
+    async fn open_form(&self, page: &str) {
+        self.go(page).await;
+        self.browser.press("[data-opens]").await;
+    }
+
     async fn submit(&self, key: &str, source: &str) -> String {
         let made = submit(&self.app, key, source).await;
         made["id"].as_str().unwrap().to_owned()
@@ -168,7 +174,7 @@ async fn an_operator_finds_what_is_stuck_follows_it_redrives_a_group_and_rejudge
         read_until(&dashboard.app, id, "judged").await;
     }
 
-    dashboard.go("rejudges").await;
+    dashboard.open_form("rejudges").await;
     browser.write("[name='selection.problem_id']", "1000").await;
     browser.write("[name=reason]", "new tests").await;
     browser.press("[name=shadow]").await;
@@ -185,7 +191,7 @@ async fn compare_and_apply(dashboard: &Dashboard) {
     let browser = &dashboard.browser;
     let other = "update judge_requests set body = replace(body, 'verdict: accepted', 'verdict: wrong_answer')";
     connect(dashboard.app.database_url()).await.batch_execute(other).await.unwrap();
-    dashboard.go("rejudges").await;
+    dashboard.open_form("rejudges").await;
     browser.write("[name='selection.problem_id']", "1000").await;
     browser.press("form.act button").await;
     browser.until_it_says("3 match. They are judged again for comparison.").await;
@@ -309,8 +315,7 @@ async fn an_operator_acts_on_chosen_rows_on_all_that_match_and_on_one() {
     dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
     browser.until("document.querySelector('h1').innerText.includes('Accepted')").await;
 
-    dashboard.go("submissions").await;
-    browser.press("main > details > summary").await;
+    dashboard.open_form("submissions").await;
     browser.press("#long-form summary").await;
     for (name, value) in [("problem_id", "by hand"), ("user_id", "somebody"), ("request", &*request_text(1))] {
         let field = format!("document.querySelector(\"#long-form [name={name}]\")");

@@ -33,6 +33,7 @@ fn a_lane_is_paused_in_two_clicks_also_on_a_phone() {
         // On a phone, the other pages are behind the menu.
         browser.press("button.menu").await;
         dashboard.keep_picture("phone-menu").await;
+        browser.press("nav details:has([href$=actors]) summary").await;
         browser.press("nav a[href$=actors]").await;
         browser.press("#way summary").await;
         browser.press("tbody[data-key=PelReaper] button").await;
@@ -43,7 +44,7 @@ fn a_lane_is_paused_in_two_clicks_also_on_a_phone() {
 
 #[test]
 #[ignore = "slow"]
-fn who_paused_a_lane_is_found_in_two_clicks() {
+fn who_paused_a_lane_is_found_in_three_clicks() {
     on_dashboard(async |dashboard| {
         let browser = &dashboard.browser;
         let database = connect(dashboard.app.database_url()).await;
@@ -57,10 +58,11 @@ fn who_paused_a_lane_is_found_in_two_clicks() {
         dashboard.go("").await;
         browser.clicks();
 
+        browser.press("nav details:has([href$=audit]) summary").await;
         browser.press("nav a[href$=audit]").await;
         browser.write("main [name=q]", "Pause\n").await;
         until_entries(dashboard, "Ann contest, Bo default").await;
-        assert_eq!(browser.clicks(), 2);
+        assert_eq!(browser.clicks(), 3);
         dashboard.check("task-who-paused").await;
 
         dashboard.go("audit?q=default+pause").await;
@@ -82,7 +84,7 @@ fn who_paused_a_lane_is_found_in_two_clicks() {
 
 #[test]
 #[ignore = "slow"]
-fn read_only_access_is_granted_in_four_clicks() {
+fn read_only_access_is_granted_in_five_clicks() {
     on_dashboard(async |dashboard| {
         let browser = &dashboard.browser;
         let permissions = json!({ "permissions": ["clipboardReadWrite", "clipboardSanitizedWrite"] });
@@ -90,11 +92,13 @@ fn read_only_access_is_granted_in_four_clicks() {
         dashboard.go("").await;
         browser.clicks();
 
+        browser.press("nav details:has([href$=tokens]) summary").await;
         browser.press("nav a[href$=tokens]").await;
-        browser.write("main [name=name]", "jury screen").await;
+        browser.press("[data-opens]").await;
+        browser.keys("jury screen").await;
         browser.press("form[data-reveal] button").await;
         browser.press("dialog [data-copy]").await;
-        assert_eq!(browser.clicks(), 4);
+        assert_eq!(browser.clicks(), 5);
         browser.until_it_says("Copied").await;
         dashboard.check("task-read-only-access").await;
         let token = browser.run("return navigator.clipboard.readText()").await;

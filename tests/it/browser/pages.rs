@@ -82,6 +82,7 @@ async fn pages(dashboard: &Dashboard) -> Vec<(&'static str, String)> {
         ("quarantined", format!("quarantine/{row}")),
         ("rejudge", format!("rejudges/{}", id(&batch))),
         ("replay", format!("replays/{}", id(&replay))),
+        ("manual", "manual/docs/operating/fair-order.md".to_owned()),
         ("error", "submissions?state=lost".to_owned()),
     ]);
     pages

@@ -17,7 +17,7 @@ fn an_operator_uploads_a_problem_mends_it_and_sees_the_outdated_verdicts() {
         };
         let confirm = async || browser.press("dialog button[value=yes]").await;
         dashboard.go("problems").await;
-        browser.press("main summary").await;
+        browser.press("[data-opens=upload]").await;
         browser.write("[name=problem_id]", "spring/<b>A").await;
         browser.write("[name=time_limit_ms]", "1500").await;
         upload("broken.zip", zip_of(&[("7.in", "1")])).await;
@@ -31,7 +31,7 @@ fn an_operator_uploads_a_problem_mends_it_and_sees_the_outdated_verdicts() {
         let database = connect(dashboard.app.database_url()).await;
         rows(&database, &format!("select enqueue_source('spring/<b>A', 'u', 'cpp', '{ACCEPTED}', 'k')")).await;
         until(&database, "select count(verdict) from submissions", "1").await;
-        browser.press("#upload > summary").await;
+        browser.press("[data-opens=upload]").await;
         upload("second.zip", zip_of_pairs(&[("1 2", "3"), ("<i>2 2", "4")])).await;
         // The form has kept the time limit.
         let changes = "document.querySelector('.problem-changes')?.textContent";
@@ -90,7 +90,7 @@ fn a_new_id_may_be_part_of_an_old_one() {
         std::fs::write(&zip, zip_of_pairs(&[("1", "1")])).unwrap();
 
         dashboard.go("problems").await;
-        browser.press("#upload > summary").await;
+        browser.press("[data-opens=upload]").await;
         browser.write("[name=problem_id]", "A").await;
         browser.write("[name=time_limit_ms]", "1000").await;
         browser.write("[name=zip]", zip.path().to_str().unwrap()).await;

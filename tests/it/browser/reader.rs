@@ -3,6 +3,7 @@
 use super::{ACCEPTED, ADMIN_TOKEN, Dashboard, on_dashboard};
 use crate::harness::app::TestApp;
 use crate::harness::database::{connect, rows, until};
+use crate::harness::problems::upload_pairs;
 use crate::harness::proxy::Proxy;
 
 const ENTER: &str = "\u{e007}";
@@ -26,7 +27,7 @@ fn times_are_shown_and_entered_in_the_zone_that_the_reader_picks() {
             browser.until(&format!("document.querySelectorAll('tr[data-key]').length === {count}")).await;
         }
 
-        dashboard.go("tokens").await;
+        dashboard.open_form("tokens").await;
         browser.run("document.querySelector('[name=expires_at]').value = '2099-01-01T05:30'").await;
         browser.write("main [name=name]", "guest\n").await;
         until(&database, "select expires_at = '2099-01-01 00:00Z' from api_tokens", "t").await;
@@ -59,6 +60,21 @@ fn the_palette_opens_pages_searches_and_acts_without_a_mouse() {
         command(&format!("pause\u{e015}{ENTER}")).await;
         browser.until("location.href.endsWith('/audit?q=pause')").await;
         browser.until_it_says("Pause a lane").await;
+
+        upload_pairs(&dashboard.app.database.pool, "default", "week1/sum", &[("1", "1")]).await;
+        let submit = "select enqueue_source('week1/sum', 'ann', 'cpp', 'int main(){}'";
+        rows(&database, &format!("{submit}, 'a', course_id => 'CS 101')")).await;
+        rows(&database, &format!("{submit}, 'b', contest_id => 'spring&fall')")).await;
+        for (text, found, arrived) in [
+            ("k1/s", "week1/sumProblem", "document.querySelector('h1')?.innerText.startsWith('week1/sum')"),
+            ("cs 1", "CS 101Course", "location.href.endsWith('/results?course_id=CS+101')"),
+            ("fall", "spring&fallContest", "location.href.endsWith('/results?contest_id=spring%26fall')"),
+        ] {
+            command(text).await;
+            browser.until(&format!("document.querySelector('#command-0').textContent === '{found}'")).await;
+            browser.keys(ENTER).await;
+            browser.until(arrived).await;
+        }
     });
 }
 
@@ -88,7 +104,7 @@ fn a_revoked_token_does_not_discard_typed_text() {
         dashboard.submit("one", ACCEPTED).await;
         until(&database, "select state from submissions", "judged").await;
         dashboard.switch_to(&dashboard.token("first", "operator").await).await;
-        dashboard.go("rejudges").await;
+        dashboard.open_form("rejudges").await;
         browser.write("[name='selection.problem_id']", "1000").await;
         browser.write("[name=reason]", "a long explanation").await;
 

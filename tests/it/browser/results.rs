@@ -51,7 +51,7 @@ async fn from_the_table_to_a_case() {
     dashboard.go("problems/echo").await;
     let figures = "return [...document.querySelectorAll('#activity :is(dd, td)')].map((one) => one.innerText)";
     assert_eq!(browser.run(figures).await, json!(["2", "1", "secret1", "2", "sample1", "1"]));
-    browser.press("#try summary").await;
+    browser.press("[data-opens=try]").await;
     browser.write("#program [name=source]", "print(input())").await;
     browser.press("#program [data-run]").await;
     browser.until_it_says("First difference on line 1").await;
@@ -83,4 +83,17 @@ async fn from_the_table_to_a_case() {
         ("parked-cause", "dead-letters"),
     ];
     dashboard.check_in_all_views(&pages.map(|(name, page)| (name, page.to_owned()))).await;
+
+    // Cy's only submission is in this course. The page is now in Chinese, and as wide as a phone.
+    dashboard.open_form("results?course_id=cs1&user_id=cy").await;
+    browser.press("#erasure button").await;
+    browser.write("dialog [name=typed_id]", "c").await;
+    assert_eq!(browser.run("return document.querySelector('dialog [value=yes]').disabled").await, true);
+    dashboard.check("erasure").await;
+    browser.write("dialog [name=typed_id]", "y").await;
+    let remaining = "select count(*) from submissions where user_id = 'cy' and excluded_at is null";
+    assert_eq!(rows(&database, remaining).await, ["1"]);
+    browser.press("dialog [value=yes]").await;
+    browser.until_it_says("用户数据已删除").await;
+    assert_eq!(rows(&database, "select count(*) from submissions where user_id = 'cy'").await, ["0"]);
 }

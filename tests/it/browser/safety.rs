@@ -132,7 +132,7 @@ fn a_confirmation_names_its_object_and_does_what_it_says_although_the_page_chang
             browser.press("dialog button:focus").await;
         }
 
-        dashboard.go("rejudges").await;
+        dashboard.open_form("rejudges").await;
         browser.run("document.querySelector('[name=\"selection.verdict\"]').value = 'wrong_answer'").await;
         browser.press("[name=shadow]").await;
         browser.press("form.act button").await;

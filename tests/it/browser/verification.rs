@@ -41,7 +41,7 @@ async fn a_broken_checker_is_mended_and_verified() {
     let path = folder.path().join("split (1).zip");
     let choose = async |checker: &str| {
         std::fs::write(&path, package(checker)).unwrap();
-        browser.press("#upload > summary").await;
+        browser.press("[data-opens=upload]").await;
         browser.write("[name=zip]", path.to_str().unwrap()).await;
         browser.press("form[data-uploading] button").await;
     };
@@ -77,7 +77,7 @@ async fn a_broken_checker_is_mended_and_verified() {
     browser.until_it_says("split · Version 2").await;
     browser.until_it_says("Compiles").await;
     dashboard.call("/v1/admin/lanes/rejudge:pause", &json!(null)).await;
-    browser.press("#verification form button").await;
+    browser.press("[data-opens=verification]").await;
     confirm().await;
     browser.until_it_says("Solutions judged: 0 / 3").await;
     browser.press("#verification form[data-url*=':stop'] button").await;

@@ -87,19 +87,27 @@ async fn an_administrator_creates_tests_enables_repeats_and_deletes_an_endpoint(
         browser.press(&format!("form[{form}] button")).await;
         browser.press("dialog button[value=yes]").await;
     };
-    dashboard.go("webhooks").await;
+    dashboard.open_form("webhooks").await;
     browser.write("main [name=name]", "backend").await;
     browser.write("[name=url]", &receiver.url()).await;
     confirm("data-reveal").await;
     browser.until_it_says("whsec_").await;
 
     dashboard.go("webhooks/backend").await;
-    browser.run("document.querySelector('[name=event_types]').value = 'SubmissionJudged, Other'").await;
+    browser.press("[name=event_types][value='*']:checked").await;
+    browser.press("[name=event_types][value=SubmissionJudged]").await;
+    browser.write("[name=event_types][data-kind=list]", "Other").await;
     confirm("data-method=PATCH").await;
     browser.until_it_says("Other is no built-in event type").await;
     browser.press("dialog button").await;
     browser.until_it_says("Change endpoint backend:").await;
     assert_eq!(dashboard.read("/v1/admin/webhooks/backend").await["event_types"], json!(["SubmissionJudged", "Other"]));
+    // The custom name now has a box, so another change keeps it.
+    dashboard.go("webhooks/backend").await;
+    browser.press("[name=event_types][value='*']").await;
+    browser.press("form[data-method=PATCH] button").await;
+    browser.until_it_says("*, SubmissionJudged, Other").await;
+    browser.press("dialog button.plain").await;
     confirm("data-url$=':test'").await;
     receiver.answer(204).await;
     browser.until_it_says("The test event was delivered.").await;

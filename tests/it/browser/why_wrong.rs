@@ -8,8 +8,7 @@ const RUN: &str = "#program [data-run]";
 const SUBMIT: &str = "#program button:not([data-run])";
 
 async fn fill_form(dashboard: &Dashboard, fields: &[(&str, &str)]) {
-    dashboard.go("submissions").await;
-    dashboard.browser.press("main > details > summary").await;
+    dashboard.open_form("submissions").await;
     for (name, text) in fields {
         dashboard.browser.write(&format!("#program [name={name}]"), text).await;
     }

@@ -1,11 +1,14 @@
 //! The dashboard without a browser: who gets in, what each role is shown, and what keeps other sites out. How it works in a browser is in
 //! `tests/it/browser`.
 
+use std::collections::HashMap;
+
 use futures_util::StreamExt;
 use http_body_util::BodyExt;
 use judge_relay_lab::sql::baseline;
 use judge_relay_store::delivery::instances;
 use serde_json::{Value, json};
+use url::Url;
 use uuid::Uuid;
 
 use super::operators::{OPERATOR, RECORD, scene};
@@ -223,6 +226,8 @@ async fn no_page_reads_a_history_that_it_does_not_show() {
 async fn operators_see_every_page_and_all_that_leads_on_is_relative() {
     let scene = scene().await;
     let session = scene.session(OPERATOR).await;
+    let has_first_steps = async || scene.page(&session, "").await.text.contains("Get started");
+    assert!(has_first_steps().await);
     for page in pages(&scene).await {
         for language in ["en", "zh"] {
             let cookies = format!("{session}; judge-relay-language={language}");
@@ -244,6 +249,7 @@ async fn operators_see_every_page_and_all_that_leads_on_is_relative() {
             );
         }
     }
+    assert!(!has_first_steps().await);
     let pages = pages(&scene).await;
     let request = pages.iter().find(|page| page.ends_with("/request")).expect("the page of a program");
     let program = scene.page(&session, request).await;
@@ -251,6 +257,52 @@ async fn operators_see_every_page_and_all_that_leads_on_is_relative() {
     assert_eq!(scene.page(&session, "nowhere").await.status, 404);
     assert_eq!(scene.page(&session, "tokens").await.status, 403, "for administrators");
     assert_eq!(scene.page(&session, "submissions?state=lost").await.status, 422);
+}
+
+/// Where a page's relative links and pictures lead.
+fn targets(base: &Url, page: &str) -> Vec<Url> {
+    let links = values(page, "href").into_iter().chain(values(page, "src"));
+    links.filter(|link| !link.starts_with("https://")).map(|link| base.join(link).expect("a link")).collect()
+}
+
+/// After you edit a page, touch `crates/dashboard/build.rs`, or a debug build keeps its old copy of the manual.
+#[actix::test]
+async fn every_help_link_and_every_link_in_the_manual_resolves_without_a_token() {
+    let scene = scene().await;
+    let session = scene.session(ADMIN).await;
+    let overview = scene.page(&session, "").await;
+    let policy = overview.header("content-security-policy").expect("a policy");
+    let root = Url::parse(&scene.url("/dashboard/")).expect("a URL");
+    let menu = overview.text.split("<nav").nth(1).and_then(|rest| rest.split("</nav>").next()).expect("the menu");
+    let mut links = Vec::new();
+    for page in values(menu, "href").into_iter().chain(["./settings", "./submissions/x", "./runs/x"]) {
+        let text = scene.page(&session, &page[2..]).await.text;
+        assert!(values(&text, "id").contains(&"help"), "{page}");
+        links.extend(targets(&root.join(page).expect("a link"), &text));
+    }
+    let mut files: HashMap<String, String> = HashMap::new();
+    while let Some(link) = links.pop() {
+        let path = link.path();
+        if !path.starts_with("/dashboard/manual/") {
+            continue;
+        }
+        if !files.contains_key(path) {
+            let answer = scene.get(path, "").await;
+            assert_eq!(answer.status, 200, "{link}");
+            let own_policy = answer.header("content-security-policy").expect("a policy");
+            let is_diagram = path.ends_with(".svg") && own_policy.contains("style-src 'sha256-");
+            assert!(own_policy == policy || is_diagram && !own_policy.contains("unsafe"), "{link}: {own_policy}");
+            if path.ends_with(".md") {
+                links.extend(targets(&link, &answer.text));
+            }
+            files.insert(path.to_owned(), answer.text);
+        }
+        assert!(link.fragment().is_none_or(|anchor| files[path].contains(&format!("<a name=\"{anchor}\">"))), "{link}");
+    }
+    assert!(files.len() > 80, "only {} files were reached", files.len());
+    for absent in ["src/main.rs", "docs/schema/tables.sql", "docs"] {
+        assert_eq!(scene.get(&format!("/dashboard/manual/{absent}"), "").await.status, 404, "{absent}");
+    }
 }
 
 #[actix::test]
@@ -334,6 +386,7 @@ async fn without_postgresql_the_page_says_so() {
     let answer = scene.page(&session, "").await;
     assert_eq!(answer.status, 503, "{}", answer.text);
     assert!(answer.text.contains("use PostgreSQL right now") && !answer.text.contains("secret-"), "{}", answer.text);
+    assert_eq!(scene.page(&session, "manual/docs/operating/failure-modes.md").await.status, 200);
 }
 
 #[actix::test]

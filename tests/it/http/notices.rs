@@ -90,6 +90,8 @@ async fn every_role_may_follow_its_links() {
             }
             let links =
                 values(&page.text, "href").into_iter().map(|link| url.join(&link.replace("&amp;", "&")).unwrap());
+            // The manual is the same for every role, and has its own test.
+            let links = links.filter(|link| !link.path().contains("/manual/"));
             unread.extend(links.filter(|link| seen.insert(link.path().to_owned())));
         }
         assert!(seen.len() > 20, "{seen:?}");

@@ -86,7 +86,7 @@ fn mounted_in(source: &str, prefix: &str) -> Vec<String> {
     let route = |rest: &str| {
         let (path, rest) = rest.split_once('"').unwrap();
         let method = rest.split_once("web::").unwrap().1.split_once('(').unwrap().0.to_uppercase();
-        format!("{method} {prefix}{}", path.trim_start_matches(prefix))
+        format!("{method} {prefix}{}", path.trim_start_matches(prefix).replace(":.*", ""))
     };
     mounts.map(route).collect()
 }
@@ -96,7 +96,7 @@ fn the_manual_lists_every_route() {
     let mut served: BTreeSet<String> = endpoints().iter().map(|one| format!("{} {}", one.method, one.path)).collect();
     served.extend(mounted_in(include_str!("../../../src/app/callback_endpoint.rs"), "/heng"));
     served.extend(mounted_in(include_str!("../../../crates/dashboard/src/lib.rs"), "/dashboard"));
-    assert!(served.remove("GET /dashboard/{page:.*}"));
+    assert!(served.remove("GET /dashboard/{page}"));
     for line in include_str!("../../../crates/dashboard/src/pages/mod.rs").lines() {
         let Some((pattern, _)) = line.trim().strip_prefix('[').and_then(|arm| arm.split_once(']')) else { continue };
         // The binding `ref id @ ..` takes the rest of the path.
@@ -497,6 +497,7 @@ async fn callbacks_and_sessions_follow_the_manual_whatever_token_is_sent() {
             ("nothing", "/dashboard/translate") => vec![(path, 200)],
             ("nothing", "/dashboard/look" | "/dashboard/sign-out") => vec![(path, 303)],
             ("nothing", "/dashboard/assets/{name}") => vec![(path.replace("{name}", "icon.svg"), 200)],
+            ("nothing", "/dashboard/manual/{path}") => vec![(path.replace("{path}", "README.md"), 200)],
             ("nothing", "/heng/proof/{key_id}/{question}") => {
                 vec![(format!("/heng/proof/demo/{}", Uuid::new_v4()), 200)]
             }

@@ -150,6 +150,7 @@ document.addEventListener("submit", async (event) => {
   try {
     let action = act;
     if (button.dataset.run) action = runProgram;
+    if (form.matches("#erasure")) action = eraseUser;
     if (form.matches("#grading")) action = gradeHandIns;
     await action(form, button).catch((error) => showFailure(error, form));
   } finally {

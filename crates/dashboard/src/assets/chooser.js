@@ -1,7 +1,8 @@
 // Fields for the id of a problem, user or contest: they suggest names, and part of a name becomes the id when the form is sent.
 
+const SUGGEST_AFTER_MS = 200;
+
 {
-  const SUGGEST_AFTER_MS = 200;
   const suggestions = make("datalist", { id: "choices", translate: "no" });
   /** @type {WeakMap<HTMLInputElement, string>} The values that are known to be meant as ids. */
   const settled = new WeakMap();

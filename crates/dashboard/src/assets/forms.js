@@ -30,6 +30,17 @@ function textOf(field) {
   return JSON.stringify(field.dataset.kind === "time" ? localToUtc(value) : value);
 }
 
+/**
+ * What a field adds to an array, as JSON texts. Fields with the same name share that array.
+ * @param {Field} field
+ * @param {string} text
+ * @returns {string[] | undefined}
+ */
+function itemsOf(field, text) {
+  if (field.dataset.kind === "list") return JSON.parse(text).map((/** @type {string} */ item) => JSON.stringify(item));
+  return field.dataset.kind === "item" ? [text] : undefined;
+}
+
 /** @param {HTMLFormElement} form */
 function bodyOf(form) {
   /** @type {RequestBody} */
@@ -46,8 +57,9 @@ function bodyOf(form) {
       place[step] ??= {};
       place = /** @type {RequestBody} */ (place[step]);
     }
+    const items = itemsOf(field, text);
     const earlier = place[name];
-    place[name] = field.dataset.kind === "item" ? [...(Array.isArray(earlier) ? earlier : []), text] : text;
+    place[name] = items ? [...new Set([...(Array.isArray(earlier) ? earlier : []), ...items])] : text;
   }
   return body;
 }

@@ -1,4 +1,4 @@
-// The command palette: pages, settings, the actions of the current page, and searches.
+// The command palette: pages, settings, the actions of the current page, problems, courses, contests and searches.
 
 /** @typedef {{text: string, group: string, run: () => void}} Command */
 
@@ -10,25 +10,47 @@ function pageCommands() {
     run: () => link.click(),
   }));
   // Only actions that name their object and need no input. Each still asks for confirmation.
-  const forms = all(main, "form", ".act[data-confirm]:not([data-preview], :has(label, select))").map((form) => ({
-    text: form.dataset.confirm ?? "",
-    group: words.actions,
-    run: () => form.requestSubmit(),
-  }));
+  const actions = all(main, "form", ".act[data-confirm]:not([data-preview], :has(label, select))");
+  const forms = actions
+    .filter((form) => !labelledFields(form).length)
+    .map((form) => ({
+      text: form.dataset.confirm ?? "",
+      group: words.actions,
+      run: () => form.requestSubmit(),
+    }));
   return [...links, ...forms];
+}
+
+/**
+ * The problems, courses and contests that match. If the request fails, the palette goes without them.
+ * @param {string} query
+ * @param {HTMLAnchorElement} opener
+ * @returns {Promise<Command[]>}
+ */
+async function matchingPlaces(query, opener) {
+  const url = new URL(opener.dataset.places ?? "", location.href);
+  url.searchParams.set("q", query);
+  /** @type {{text: string, group: string, address: string}[]} */
+  const places = await fetch(url).then(
+    (response) => (response.ok ? response.json() : []),
+    () => [],
+  );
+  return places.map((place) => ({ ...place, run: () => location.assign(new URL(place.address, url)) }));
 }
 
 /**
  * @param {string} query
  * @param {HTMLAnchorElement} opener
+ * @param {Command[]} places
  * @returns {Command[]}
  */
-function matchingCommands(query, opener) {
+function matchingCommands(query, opener, places) {
   const terms = query.toLowerCase().split(/\s+/);
   const matches = (/** @type {string} */ text) => terms.every((term) => text.toLowerCase().includes(term));
   const found = pageCommands().filter(({ text, group }) => matches(`${text} ${group}`));
   found.sort((a, b) => Number(matches(b.text)) - Number(matches(a.text)));
   if (!query) return found;
+  found.push(...places);
   for (const [label, address] of [
     [words.paletteSubmissions, opener.href],
     [words.paletteAudit, opener.dataset.audit ?? ""],
@@ -64,8 +86,8 @@ async function openPalette(opener) {
     input.setAttribute("aria-activedescendant", `command-${selected}`);
     list.children[selected].scrollIntoView({ block: "nearest" });
   };
-  const filter = () => {
-    commands = matchingCommands(input.value.trim(), opener);
+  const filter = (places = /** @type {Command[]} */ ([])) => {
+    commands = matchingCommands(input.value.trim(), opener, places);
     list.replaceChildren();
     for (const [at, { text, group }] of commands.entries()) {
       const item = list.appendChild(
@@ -75,7 +97,17 @@ async function openPalette(opener) {
     }
     select(0);
   };
-  input.addEventListener("input", filter);
+  let timer = 0;
+  const addPlaces = async (/** @type {string} */ query) => {
+    const places = await matchingPlaces(query, opener);
+    // Once the reader has moved the selection or chosen a command, the list must not change.
+    if (dialog.open && selected === 0 && query === input.value.trim()) filter(places);
+  };
+  input.addEventListener("input", () => {
+    filter();
+    clearTimeout(timer);
+    if (input.value.trim()) timer = setTimeout(addPlaces, SUGGEST_AFTER_MS, input.value.trim());
+  });
   input.addEventListener("keydown", (event) => {
     // While Chinese is being typed, these keys belong to the input method.
     if (event.isComposing || !["ArrowDown", "ArrowUp", "Enter"].includes(event.key)) return;

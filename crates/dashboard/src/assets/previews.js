@@ -9,7 +9,7 @@ const ITEMS_SHOWN = 100;
  */
 function shownValue(name, value) {
   if (["from", "to"].includes(name) && Date.parse(value)) return formatTime(Date.parse(value));
-  const isOwn = /^(state|verdict.*|outcome|reason|cause_class)$/.test(name);
+  const isOwn = /^(kind|state|verdict.*|outcome|reason|cause_class)$/.test(name);
   return isOwn && value ? apiText(value) : make("bdi", { translate: "no" }, value);
 }
 
@@ -68,26 +68,28 @@ function counted({ count, is_exact }) {
  * @param {HTMLFormElement} form
  */
 function valuesOf(form) {
-  const inputs = all(
-    form,
-    "input",
-    ":not([type=checkbox], [type=radio], [data-kind=item], [type=hidden][data-default])",
+  const isListed =
+    ":is(input, select):not([type=checkbox], [type=radio], [data-kind=item], [type=hidden][data-default])";
+  const fields = /** @type {Field[]} */ ([...form.elements]).filter(
+    (field) => field.matches(isListed) && textOf(field),
   );
-  const fields = [...inputs, ...all(form, "select")].filter((field) => textOf(field) !== undefined);
+  const fact = (/** @type {Node | string} */ label, /** @type {Node | string} */ value) =>
+    make("div", {}, make("dt", {}, label), make("dd", {}, value));
   const facts = fields.map((field) => {
     const name = field.name.split(".").pop() ?? "";
-    const label = field.labels?.[0]?.firstChild?.cloneNode(true) ?? apiText(name);
     const text =
       field instanceof HTMLSelectElement
         ? field.selectedOptions[0].text
-        : field.files?.[0]?.name || field.value || defaultOf(field) || "–";
-    return make(
-      "div",
-      {},
-      make("dt", {}, label),
-      make("dd", {}, shownValue(field.type === "hidden" ? name : "", text)),
+        : /** @type {HTMLInputElement} */ (field).files?.[0]?.name || field.value || defaultOf(field) || "–";
+    return fact(
+      field.labels?.[0]?.firstChild?.textContent ?? apiText(name),
+      shownValue(field.type === "hidden" ? name : "", text),
     );
   });
+  for (const choices of all(form, "fieldset", ".choices")) {
+    const chosen = all(choices, "input", ":checked").map((box) => box.value);
+    facts.push(fact(all(choices, "legend")[0].textContent, shownValue("", chosen.join(", ") || "–")));
+  }
   return make("dl", { class: "facts" }, ...facts);
 }
 

@@ -16,7 +16,7 @@ use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::parts::{
-    badge, empty, maybe_time, number, pager, tenant_field, time, time_input, verbatim, verdict, with_code,
+    badge, empty, header, maybe_time, number, pager, tenant_field, time, time_input, verbatim, verdict, with_code,
 };
 
 /// Renders the page.
@@ -31,7 +31,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         .flat_map(|one| [(NameKind::User, &*one.user_id), (NameKind::Problem, &*one.problem_id)]);
     let names = api.store(names::look_up(&api.pool, tenant, ids)).await?;
     let body = html! {
-        div.lead { div { h1 { (context.label(L::Cutover)) } p.quiet { (context.label(L::CutoverHelp)) } } }
+        (header(context, L::Cutover, L::CutoverHelp, &html! {}))
         @if let Some(from) = rule.live_from.filter(|_| rule.live_from_is_future) {
             p.tile.warn { b { (context.phrase(&Phrase::new(NoticeCode::CutoverInFuture, [Argument::Time(from)]))) } " " (with_code(context.preferences.text(Text::Advice(NoticeCode::CutoverInFuture)))) }
         }

@@ -13,7 +13,7 @@ use super::{
 use crate::context::{PageContext, in_time, root};
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::with_code;
+use crate::manual::with_links;
 use crate::preferences::Preferences;
 
 /// Explains a mistake of the reader. A wrong filter keeps its form, but no rows: those would not be the ones asked for.
@@ -78,10 +78,10 @@ pub(crate) fn problem(preferences: &Preferences, page: &str, error: &ApiError) -
                 p { (preferences.text(code_of(*cause))) }
                 p { (preferences.label(L::StoreIsAway)) }
             } @else {
-                p { (with_code(&preferences.message(&details.detail))) }
+                p { (with_links(page, &preferences.message(&details.detail))) }
             }
             @if !details.problems.is_empty() {
-                ul { @for problem in &details.problems { li { span.code { (problem.path) } " " (with_code(&preferences.message(&problem.rule))) } } }
+                ul { @for problem in &details.problems { li { span.code { (problem.path) } " " (with_links(page, &preferences.message(&problem.rule))) } } }
             }
             p { a href="" { (preferences.label(L::TryAgain)) } " · " a href=(root(page)) { (preferences.label(L::Overview)) } }
         }

@@ -8,71 +8,41 @@ use maud::{Markup, html};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{Button, number, time, verbatim, with_code};
+use crate::parts::{Button, header, number, time, verbatim, with_code};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let lanes = context.api.store(store::report(&context.api.pool)).await?;
     let body = html! {
-        div.lead { div { h1 { (context.label(L::Lanes)) } p.quiet { (context.label(L::LanesHelp)) } } }
+        (header(context, L::Lanes, L::LanesHelp, &html! {}))
         @if context.may_operate() && !context.may_control() { p.quiet { (with_code(context.label(L::NeedsSharedControls))) } }
-        section.sheet.bare { (table(context, &lanes)) }
-        @if context.may_control() { div.three { @for lane in &lanes { (settings(context, lane)) } } }
+        section.sheet.bare { (table(context, &lanes, context.may_control(), true)) }
     };
     Ok(Page::live(context.label(L::Lanes), body))
 }
 
-/// All lanes with their settings, each with its pause or resume button.
-fn table(context: &PageContext, lanes: &[LaneReport]) -> Markup {
+/// The lanes with their load. `has_controls` adds the buttons, and makes any settings editable.
+pub(super) fn table(context: &PageContext, lanes: &[LaneReport], has_controls: bool, has_settings: bool) -> Markup {
+    let buttons = html! { @if has_controls { th { span.skip { (context.label(L::Actions)) } } } };
     html! {
         div.scroll { table.cards.lanes {
             thead { tr {
                 th { (context.label(L::Lane)) } th { (context.label(L::State)) } th.number { (context.label(L::Waiting)) }
-                th.number { (context.label(L::AtTheController)) } th.number { (context.label(L::Weight)) } th.number { (context.label(L::Cap)) }
-                th.number { (context.label(L::Reserve)) } th { (context.label(L::Changed)) }
-                @if context.may_control() { th { span.skip { (context.label(L::Actions)) } } }
+                th.number { (context.label(L::AtTheController)) } (buttons)
+                @if has_settings {
+                    @for label in [L::Weight, L::Cap, L::Reserve] { th.number { (context.label(label)) } }
+                    (buttons) th { (context.label(L::Changed)) }
+                }
             } }
-            tbody { @for lane in lanes { (row(context, lane)) } }
+            tbody { @for lane in lanes { tr data-key=(lane.name) {
+                td.short { (verbatim(&lane.name)) }
+                td { @if lane.paused { span.badge.warn { (context.label(L::Paused)) } } @else { span.badge.good { (context.label(L::Open)) } } }
+                td.number { (number(lane.waiting)) }
+                td.number { (number(lane.in_flight)) }
+                @if has_controls { td { (switch(context, lane)) } }
+                @if has_settings { (settings(context, lane, has_controls)) td { (time(context, lane.updated_at)) } }
+            } } }
         } }
-    }
-}
-
-/// The lanes without their settings.
-pub(super) fn loads(context: &PageContext, lanes: &[LaneReport], has_buttons: bool) -> Markup {
-    html! {
-        div.scroll { table.cards.lanes {
-            thead { tr {
-                th { (context.label(L::Lane)) } th { (context.label(L::State)) } th.number { (context.label(L::Waiting)) }
-                th.number { (context.label(L::AtTheController)) }
-                @if has_buttons { th { span.skip { (context.label(L::Actions)) } } }
-            } }
-            tbody { @for lane in lanes {
-                tr data-key=(lane.name) { (load(context, lane)) @if has_buttons { td { (switch(context, lane)) } } }
-            } }
-        } }
-    }
-}
-
-fn load(context: &PageContext, lane: &LaneReport) -> Markup {
-    html! {
-        td.short { (verbatim(&lane.name)) }
-        td { @if lane.paused { span.badge.warn { (context.label(L::Paused)) } } @else { span.badge.good { (context.label(L::Open)) } } }
-        td.number { (number(lane.waiting)) }
-        td.number { (number(lane.in_flight)) }
-    }
-}
-
-fn row(context: &PageContext, lane: &LaneReport) -> Markup {
-    let cap = lane.in_flight_cap.map_or_else(|| "–".to_owned(), number);
-    html! {
-        tr data-key=(lane.name) {
-            (load(context, lane))
-            td.number { (lane.weight) }
-            td.number { (cap) }
-            td.number { (lane.reserve) }
-            td { (time(context, lane.updated_at)) }
-            @if context.may_control() { td { (switch(context, lane)) } }
-        }
     }
 }
 
@@ -87,26 +57,26 @@ fn switch(context: &PageContext, lane: &LaneReport) -> Markup {
     Button { asks: format!("{waiting} {}", button.asks), looks, ..button }.of(context)
 }
 
-fn settings(context: &PageContext, lane: &LaneReport) -> Markup {
-    let field = |label, name, value: String, min, max: Option<i32>, empty: Option<&str>| {
-        html! {
-            label.slim {
-                span { (context.label(label)) }
-                input type="number" name=(name) value=(value) min=(min) max=[max] placeholder="–" data-kind="number" data-empty=[empty];
-            }
-        }
+/// A form can't span cells, so its fields refer to it by its ID.
+fn settings(context: &PageContext, lane: &LaneReport, is_editable: bool) -> Markup {
+    let form = format!("lane-{}", lane.name);
+    let cell = |label, name, value: Option<i32>, min, max: Option<i32>, empty: Option<&str>| {
+        html! { td.number {
+            @if is_editable { label {
+                span.skip { (context.label(label)) }
+                input type="number" form=(form) name=(name) value=[value] min=(min) max=[max] placeholder="–" data-kind="number" data-empty=[empty];
+            } } @else { (value.map_or_else(|| "–".to_owned(), number)) }
+        } }
     };
-    let cap = lane.in_flight_cap.map(|cap| cap.to_string()).unwrap_or_default();
     html! {
-        form.act.sheet data-key={ "set " (lane.name) } data-method="PATCH" data-url=(context.api(&format!("admin/lanes/{}", lane.name)))
-            data-confirm=(context.named(L::ChangeLane, &lane.name)) data-ask=(context.label(L::ChangeLaneAsks)) {
-            h2 { (verbatim(&lane.name)) }
-            div.bar {
-                (field(L::Weight, "weight", lane.weight.to_string(), 1, Some(WEIGHT_MAX), None))
-                (field(L::Cap, "in_flight_cap", cap, 1, None, Some("null")))
-                (field(L::Reserve, "reserve", lane.reserve.to_string(), 0, None, None))
-                button { (context.label(L::Save)) }
+        (cell(L::Weight, "weight", Some(lane.weight), 1, Some(WEIGHT_MAX), None))
+        (cell(L::Cap, "in_flight_cap", lane.in_flight_cap, 1, None, Some("null")))
+        (cell(L::Reserve, "reserve", Some(lane.reserve), 0, None, None))
+        @if is_editable { td {
+            form.act id=(form) data-method="PATCH" data-url=(context.api(&format!("admin/lanes/{}", lane.name)))
+                data-confirm=(context.named(L::ChangeLane, &lane.name)) data-ask=(context.label(L::ChangeLaneAsks)) {
+                button.plain { (context.label(L::Save)) }
             }
-        }
+        } }
     }
 }

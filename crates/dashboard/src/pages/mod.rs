@@ -6,6 +6,7 @@ mod charts;
 mod cutover;
 mod dead_letters;
 mod differences;
+mod erasure;
 mod errors;
 mod grading;
 mod grading_report;

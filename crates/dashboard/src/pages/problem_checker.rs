@@ -58,7 +58,7 @@ pub(super) async fn section(
         div.lead {
             h2 { (context.label(title)) " " (state(context, compilation.as_ref())) }
             @if may_start {
-                (start_form(context, shown, [L::CompileButton, L::CompileConfirm, L::CompileEffect], &html! {
+                (start_form(context, "compile", shown, [L::CompileButton, L::CompileConfirm, L::CompileEffect], &html! {
                     input type="hidden" name="checker_only" value="true" data-kind="json" data-default;
                 }))
             }

@@ -13,6 +13,7 @@ use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::pages::problem_changes;
+use crate::parts::on_demand;
 
 /// The form for the next version of this problem, or for any problem. Only operators see it. The script sends its file
 /// as the body, and its other fields in the URL.
@@ -20,8 +21,7 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
     let fields = Fields { context, values };
     let policies = [(Policy::All, L::All), (Policy::Fuse, L::ProblemPolicyFuse)];
     let units = CheckerPoints::ALL.map(CheckerPoints::as_str);
-    html! { @if context.may_operate() { details.sheet #upload {
-        summary { (context.label(if problem_id.is_some() { L::UploadNextVersion } else { L::UploadProblem })) }
+    let form = html! {
         form.act.stack data-method="PUT" data-url=(context.api("admin/problems/")) data-then=(context.to("problems/"))
             data-confirm=(context.label(L::UploadConfirm)) data-ask=(context.label(L::UploadEffect))
             data-uploading=(context.label(L::UploadRuns)) data-unchanged=(context.label(L::UploadChangedNothing))
@@ -75,7 +75,8 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
             }
             div { button { (context.label(L::UploadButton)) } }
         }
-    } } }
+    };
+    on_demand(context, "upload", if problem_id.is_some() { L::UploadNextVersion } else { L::UploadProblem }, &form)
 }
 
 /// The form for a corrected version, which keeps the problem's options and leaves the page as it is. A script fills in

@@ -32,7 +32,7 @@ pub(super) async fn section(
         div.lead {
             h2 { (context.label(L::Verification)) }
             @if is_current && !is_open && shown.solution_count > 0 {
-                (start_form(context, shown, [L::VerifyButton, L::VerifyConfirm, L::VerifyEffect], &options))
+                (start_form(context, "verify", shown, [L::VerifyButton, L::VerifyConfirm, L::VerifyEffect], &options))
             }
             @if let Some(open) = newest.as_ref().filter(|_| is_open) { (stop_button(context, open)) }
         }
@@ -47,12 +47,13 @@ pub(super) async fn section(
 /// A form that starts a verification with these fields.
 pub(super) fn start_form(
     context: &PageContext,
+    id: &str,
     shown: &ProblemVersion,
     [button, confirm, effect]: [L; 3],
     fields: &Markup,
 ) -> Markup {
     html! {
-        form.act.bar data-url=(problem_form::route(context, shown, "/verifications"))
+        form.act.bar id=(id) data-url=(problem_form::route(context, shown, "/verifications"))
             data-confirm=(context.named(confirm, &shown.problem_id)) data-ask=(context.label(effect))
             data-started=(context.label(L::VerificationStarted)) { (fields) button { (context.label(button)) } }
     }

@@ -17,7 +17,7 @@ use crate::pages::{
     problem_activity, problem_case, problem_changes, problem_checker, problem_form, problem_verification, problems,
     rejudge_form, scores,
 };
-use crate::parts::{at_least, verbatim};
+use crate::parts::{at_least, opener, verbatim};
 
 /// `id` names a version, or a problem and thus its current version.
 async fn find(session: Session<'_>, id: &str) -> Outcome<ProblemReport> {
@@ -48,11 +48,10 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
                     @if context.may_operate() { (problem_form::download(context, shown)) }
                 }
             }
-            @if context.may_operate() {
-                @if is_current { (problem_form::delete(context, shown)) }
-                @else { (problem_form::restore(context, shown)) }
-            }
+            @if context.may_operate() { (actions(context, shown, is_current)) }
         }
+        (problem_form::upload(context, Some(&shown.problem_id), &report.options))
+        @if is_current && context.may_operate() { (program_form::for_problem(context, &shown.problem_id).await?) }
         (problem_checker::notice(context, &shown.problem_id, &submissions(context, &shown.problem_id, &[])).await?)
         (outdated(context, &shown.problem_id, report.outdated_verdicts))
         section.sheet.stack {
@@ -64,7 +63,6 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
             (problem_verification::section(context, shown, is_current).await?)
         }
         (problem_activity::section(context, &report).await)
-        @if is_current && context.may_operate() { (program_form::for_problem(context, &shown.problem_id).await?) }
         @if !shown.groups.is_empty() { (groups(context, shown)) }
         @if let Some(previous) = report.previous_version.filter(|_| !report.changes.is_empty()) {
             section.sheet #changes {
@@ -74,10 +72,24 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
         }
         (cases(context, &report))
         @if is_current && context.may_operate() { (problem_form::limits(context, shown)) }
-        (problem_form::upload(context, Some(&shown.problem_id), &report.options))
         section.sheet { h2 { (context.label(L::ProblemVersions)) } (problems::table(context, &report.versions)) }
+        @if is_current && context.may_operate() { (problem_form::delete(context, shown)) }
     };
     Ok(Page::still(&shown.problem_id, body))
+}
+
+/// Grading, verifying and running always use the current version.
+fn actions(context: &PageContext, shown: &ProblemVersion, is_current: bool) -> Markup {
+    let problem = Serializer::new(String::new()).append_pair("problem_id", &shown.problem_id).finish();
+    html! { div.bar {
+        @if is_current {
+            a.button href=(context.to(&format!("grading?{problem}"))) { (context.label(L::GradeClass)) }
+            // If there's nothing to start, it only goes to the section, which says why.
+            button.plain form="verify" data-opens="verification" { (context.label(L::VerifyButton)) }
+            (opener(context, "try", L::RunProgram, "plain"))
+        } @else { (problem_form::restore(context, shown)) }
+        (opener(context, "upload", L::UploadNextVersion, "plain"))
+    } }
 }
 
 fn facts(context: &PageContext, shown: &ProblemVersion) -> Markup {

@@ -11,13 +11,13 @@ use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::pages::problem_form;
-use crate::parts::{empty_list, pager_with_labels, tenant_field, time, verbatim};
+use crate::parts::{empty_list, header, opener, pager_with_labels, tenant_field, time, verbatim};
 
 /// The list of problems.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let list = problems::find(&context.api, &context.caller, context.query.read()?).await?;
     let body = html! {
-        div.lead { div { h1 { (context.label(L::UploadedProblems)) } p.quiet { (context.label(L::UploadedProblemsHelp)) } } }
+        (header(context, L::UploadedProblems, L::UploadedProblemsHelp, &opener(context, "upload", L::UploadProblem, "")))
         (problem_form::upload(context, None, &OptionMap::new()))
         (filters(context))
         section.sheet.bare {

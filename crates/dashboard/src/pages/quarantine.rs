@@ -14,7 +14,7 @@ use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::{Label as L, fill};
 use crate::layout::Page;
-use crate::parts::{Button, copyable, empty_list, number, pager, tenant_field, time, verbatim};
+use crate::parts::{Button, copyable, empty_list, header, number, pager, tenant_field, time, verbatim};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -26,7 +26,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     // A row that a submission needs for its judging cannot be skipped.
     let may_skip = context.may_operate() && rows.iter().any(|row| !row.blocks_judging);
     let body = html! {
-        div.lead { div { h1 { (context.label(L::Quarantine)) } p.quiet { (context.label(L::QuarantineHelp)) } } }
+        (header(context, L::Quarantine, L::QuarantineHelp, &html! {}))
         (filters(context))
         section.sheet.bare {
             @if rows.is_empty() { (empty_list(context, L::NoQuarantine, L::NoMatchingQuarantine)) } @else { (table(context, &rows, &names, may_skip)) }

@@ -11,7 +11,7 @@ use super::patch_form;
 use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
-use crate::parts::{choice, condition, time_field};
+use crate::parts::{choice, condition, more_filters, time_field};
 
 /// The lanes that priorities stand for, the default first.
 const PRIORITIES: [(&str, L); 3] = [
@@ -107,6 +107,8 @@ pub(super) fn new_batch(context: &PageContext, lanes: &[String], languages: &[St
             (chooser::field(context, "selection.scope.contest", NameKind::Contest))
             (condition(context, "selection.scope.course", L::Course))
             (choice(context, "selection.verdict", L::Verdict, &Verdict::ALL.map(Verdict::as_str)))
+        }
+        (more_filters(context, &[], &html! {
             (choice(context, "selection.state", L::State, &State::ALL.map(State::as_str)))
             label { span { (context.label(L::ProgramLanguage)) } select name="selection.language" translate="no" {
                 option value="" { "–" }
@@ -115,11 +117,11 @@ pub(super) fn new_batch(context: &PageContext, lanes: &[String], languages: &[St
             (version_choice(context, "selection.outdated"))
             (time_field(context, "selection.from", L::SubmittedFrom))
             (time_field(context, "selection.to", L::SubmittedBefore))
-        }
+        }))
         (reason_and_runs(context))
         (options(context, lanes, &html! {}))
         div { (compare_box(context)) small { (context.label(L::OnlyCompareHelp)) } }
         div { button { (context.label(L::Preview)) } }
     };
-    html! { section.sheet { h2 { (context.label(L::NewRejudge)) } (batch_form(context, false, &fields)) } }
+    batch_form(context, false, &fields)
 }

@@ -20,7 +20,9 @@ use super::{replacements, verdict_matrix};
 use crate::context::PageContext;
 use crate::labels::{Label as L, fill};
 use crate::layout::Page;
-use crate::parts::{Button, badge, copyable, empty, maybe_time, number, pager, time, verbatim};
+use crate::parts::{
+    Button, badge, copyable, empty, header, maybe_time, number, on_demand, opener, pager, time, verbatim,
+};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -32,8 +34,8 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let names = names_in(context, &batches).await?;
     let languages = context.api.store(choices::languages(&context.api.pool, &context.caller.tenant)).await?;
     let body = html! {
-        div.lead { div { h1 { (context.label(L::Rejudges)) } p.quiet { (context.label(L::RejudgesHelp)) } } }
-        @if context.may_operate() { (new_batch(context, &lanes, &languages)) }
+        (header(context, L::Rejudges, L::RejudgesHelp, &opener(context, "new", L::NewRejudge, "")))
+        (on_demand(context, "new", L::NewRejudge, &new_batch(context, &lanes, &languages)))
         section.sheet.bare {
             @if batches.is_empty() { (empty(context, L::NoRejudges)) } @else { (table(context, &batches, &names)) }
             (pager(context, next.as_deref()))

@@ -13,7 +13,7 @@ use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::panels;
-use crate::parts::{badge, empty, maybe_time, number, span, time, verbatim};
+use crate::parts::{badge, empty, header, maybe_time, number, span, time, verbatim};
 
 /// The page. The streams are left out when Redis does not answer; everything else is still worth seeing then.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -27,7 +27,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     );
     let streams = streams.ok().and_then(Result::ok);
     let body = html! {
-        div.lead { div { h1 { (context.label(L::Relay)) } p.quiet { (context.label(L::RelayHelp)) } } }
+        (header(context, L::Relay, L::RelayHelp, &html! {}))
         section.sheet.bare { (waiting.show(context, L::Outbox, |rows| outbox(context, rows))) }
         section.sheet.bare { h2 { (context.label(L::Streams)) }
             @match &streams { Some(streams) => (stream_table(context, streams)), None => (empty(context, L::RedisIsAway)) } }

@@ -13,7 +13,10 @@ use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{Button, badge, copyable, empty, maybe_time, number, pager, time, time_field, verbatim};
+use crate::parts::{
+    Button, badge, copyable, empty, header, maybe_time, more_filters, number, on_demand, opener, pager, time,
+    time_field, verbatim,
+};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -21,8 +24,8 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let mut rows = context.api.store(store::list(&context.api.pool, &context.caller.tenant, after, limit + 1)).await?;
     let next = next_cursor(&mut rows, limit, |row| row.id);
     let body = html! {
-        div.lead { div { h1 { (context.label(L::EventReplays)) } p.quiet { (context.label(L::ReplaysHelp)) } } }
-        @if context.may_operate() { (new_replay(context)) }
+        (header(context, L::EventReplays, L::ReplaysHelp, &opener(context, "new", L::NewReplay, "")))
+        (on_demand(context, "new", L::NewReplay, &new_replay(context)))
         section.sheet.bare {
             @if rows.is_empty() { (empty(context, L::NoReplays)) } @else { (table(context, &rows)) }
             (pager(context, next.as_deref()))
@@ -36,15 +39,16 @@ fn new_replay(context: &PageContext) -> Markup {
         html! { label { span { (context.label(label)) } input name=(name) maxlength="128"; } }
     };
     html! {
-        form.act.sheet.bar data-url=(context.api("admin/event-replays")) data-preview="events" data-ask=(context.label(L::ReplayAsks))
+        form.act.bar data-url=(context.api("admin/event-replays")) data-preview="events" data-ask=(context.label(L::ReplayAsks))
             data-confirm=(context.label(L::SendAgain)) data-then=(context.to("replays/")) {
             (chooser::field(context, "selection.problem_id", NameKind::Problem))
-            (field("selection.aggregate_type", L::AggregateType))
-            (field("selection.aggregate_id", L::AggregateId))
             (time_field(context, "selection.from", L::PublishedFrom))
             (time_field(context, "selection.to", L::PublishedBefore))
             (field("reason", L::Reason))
             button { (context.label(L::Preview)) }
+            (more_filters(context, &[], &html! {
+                (field("selection.aggregate_type", L::AggregateType)) (field("selection.aggregate_id", L::AggregateId))
+            }))
         }
     }
 }

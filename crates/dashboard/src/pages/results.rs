@@ -12,17 +12,17 @@ use judge_relay_operations::reports::results::{
 };
 use judge_relay_store::operator::rejudge_batches::undecided::{self, OpenComparison};
 use judge_relay_store::reports::names::NameKind;
-use judge_relay_store::reports::search::choices::{self, Choice, Scopes};
+use judge_relay_store::reports::search::choices::Choice;
 use maud::{Markup, html};
 use url::form_urlencoded::Serializer;
 
+use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::pages::rejudge_form;
 use crate::pages::scores::rounded;
-use crate::parts::{no_submissions, number, tenant_field, time_input, verbatim};
-use crate::{chooser, panels};
+use crate::pages::{erasure, rejudge_form};
+use crate::parts::{header, more_filters, no_submissions, number, opener, tenant_field, time_input, verbatim};
 
 /// A whole tenant can have thousands of problems.
 const COLUMNS_MAX: usize = 60;
@@ -50,21 +50,14 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let rows = start..results.items.len().min(start + usize::from(paging.limit.unwrap_or(PAGE_DEFAULT)));
     let comparisons = open_comparisons(context, &results).await?;
     let filters = filters(context).await;
-    let download = |more: &[(&str, &str)]| context.api(&format!("results.csv?{}", query_with(context, more, &[])));
+    let may_erase = context.caller.may(Permission::ManageTokens);
     let body = html! {
-        div.lead {
-            div { h1 { (context.label(L::Results)) } p.quiet { (context.label(L::ResultsHelp)) } }
-            @if !results.items.is_empty() {
-                div.downloads {
-                    a.csv href=(download(&[])) { (context.label(L::DownloadCsv)) }
-                    a.csv href=(download(&[("decimal_comma", "true")])) { (context.label(L::WithDecimalCommas)) }
-                    (source_downloads(context))
-                }
-            }
-        }
+        (header(context, L::Results, L::ResultsHelp, &html! { @if may_erase { (opener(context, "erase", L::EraseUser, "plain")) } }))
+        @if may_erase { (erasure::form(context)) }
         (filters)
         (outdated(context, &results, &comparisons))
         section.sheet.bare {
+            (downloads(context, &results))
             @if results.items.is_empty() { (no_submissions(context, L::NoResultsYet, L::NoResults)) }
             @else { (table(context, &results, rows.clone(), order)) }
             (deadline(context, &results))
@@ -81,13 +74,23 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     Ok(Page::still(context.label(L::Results), body))
 }
 
-/// An export needs an operator, and a problem, a contest or a course.
-fn source_downloads(context: &PageContext) -> Markup {
+/// Exporting the sources takes an operator, and a problem, a contest or a course. The page says which is missing.
+fn downloads(context: &PageContext, results: &ResultTable) -> Markup {
     let has_scope = ["problem_id", "contest_id", "course_id"].iter().any(|name| !context.given(name).is_empty());
-    let zip = |more: &[(&str, &str)]| context.api(&format!("admin/sources.zip?{}", query_with(context, more, &[])));
-    html! { @if has_scope && context.caller.may(Permission::Operate) {
-        a.csv href=(zip(&[])) { (context.label(L::DownloadSources)) }
-        a.csv href=(zip(&[("all", "true")])) { (context.label(L::DownloadAllSources)) }
+    let link = |file, more: &[(&str, &str)], label| {
+        html! { a.csv href=(context.api(&format!("{file}?{}", query_with(context, more, &[])))) { (context.label(label)) } }
+    };
+    html! { div.downloads {
+        @if !results.items.is_empty() {
+            (link("results.csv", &[], L::DownloadCsv))
+            (link("results.csv", &[("decimal_comma", "true")], L::WithDecimalCommas))
+        }
+        @if !context.may_operate() { span.quiet { (context.label(L::SourcesNeedOperator)) } }
+        @else if !has_scope { span.quiet { (context.label(L::SourcesNeedScope)) } }
+        @else {
+            (link("admin/sources.zip", &[], L::DownloadSources))
+            (link("admin/sources.zip", &[("all", "true")], L::DownloadAllSources))
+        }
     } }
 }
 
@@ -119,9 +122,7 @@ async fn open_comparisons(context: &PageContext, results: &ResultTable) -> Resul
 }
 
 pub(super) async fn filters(context: &PageContext) -> Markup {
-    let tenant = context.caller.tenant.clone();
-    let scopes = panels::load(context, &context.caller.tenant, async move |pool| choices::scopes(pool, &tenant).await);
-    let scopes: Scopes = scopes.await.last().cloned().unwrap_or_default();
+    let scopes = chooser::scopes(context).await;
     html! { form.sheet.stack method="get" role="search" aria-label=(context.label(L::Results)) {
         (scope_links(context, L::Contest, "contest_id", &scopes.contests))
         (scope_links(context, L::Course, "course_id", &scopes.courses))
@@ -152,19 +153,21 @@ fn fields(context: &PageContext, courses: &[Choice]) -> Markup {
         datalist #courses { @for course in courses { option value=(course.id) {} } }
         (chooser::field(context, "contest_id", NameKind::Contest))
         (chooser::field(context, "problem_id", NameKind::Problem))
-        (chooser::field(context, "user_id", NameKind::User))
-        (time_input(context, "to", L::SubmittedBefore))
-        label {
-            span { (context.label(L::DeadlineBy)) }
-            select name=(TRUST) {
-                option value="" { (context.label(L::DeadlineByArrival)) }
-                option value="true" selected[context.given(TRUST) == "true"] { (context.label(L::DeadlineBySite)) }
-            }
-        }
         @if !context.given(SORT).is_empty() { input type="hidden" name=(SORT) value=(context.given(SORT)); }
         input type="hidden" name="zone" value=(context.preferences.zone.name());
         (tenant_field(context))
         button { (context.label(L::ShowResults)) }
+        (more_filters(context, &["user_id", "to", TRUST], &html! {
+            (chooser::field(context, "user_id", NameKind::User))
+            (time_input(context, "to", L::SubmittedBefore))
+            label {
+                span { (context.label(L::DeadlineBy)) }
+                select name=(TRUST) {
+                    option value="" { (context.label(L::DeadlineByArrival)) }
+                    option value="true" selected[context.given(TRUST) == "true"] { (context.label(L::DeadlineBySite)) }
+                }
+            }
+        }))
     } }
 }
 

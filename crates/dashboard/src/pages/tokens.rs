@@ -11,26 +11,32 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{empty, maybe_time, time, time_field, verbatim};
+use crate::parts::{empty, header, maybe_time, on_demand, opener, time, time_field, verbatim};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     context.caller.must(Permission::ManageTokens)?;
     let tokens = context.api.store(store::list(&context.api.pool, &context.caller.tenant)).await?;
     let body = html! {
-        div.lead { div { h1 { (context.label(L::Tokens)) } p.quiet { (context.label(L::TokensHelp)) } } }
-        form.act.sheet.bar data-url=(context.api("admin/tokens")) data-reveal="token" {
+        (header(context, L::Tokens, L::TokensHelp, &opener(context, "new", L::NewToken, "")))
+        (on_demand(context, "new", L::NewToken, &new_token(context)))
+        section.sheet.bare { @if tokens.is_empty() { (empty(context, L::NoTokens)) } @else { (table(context, &tokens)) } }
+    };
+    Ok(Page::still(context.label(L::Tokens), body))
+}
+
+fn new_token(context: &PageContext) -> Markup {
+    html! {
+        form.act.bar data-url=(context.api("admin/tokens")) data-reveal="token" {
             label { span { (context.label(L::Name)) } input name="name" required maxlength="128" autocomplete="off"; }
             label { span { (context.label(L::Role)) } select name="role" { @for role in Role::ALL {
                 option value=(role.as_str()) selected[role == Role::Viewer] { (context.preferences.word(role.as_str())) }
             } } }
             (time_field(context, "expires_at", L::Expires))
             input type="hidden" name="tenant" value=(context.caller.tenant);
-            button { (context.label(L::NewToken)) }
+            button { (context.label(L::Create)) }
         }
-        section.sheet.bare { @if tokens.is_empty() { (empty(context, L::NoTokens)) } @else { (table(context, &tokens)) } }
-    };
-    Ok(Page::still(context.label(L::Tokens), body))
+    }
 }
 
 fn table(context: &PageContext, tokens: &[TokenReport]) -> Markup {

@@ -18,7 +18,7 @@ use crate::csv::{self, Sheet};
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::parts::{
-    badge, condition, copyable, empty_list, maybe_time, pager, tenant_field, time, time_input, verbatim,
+    badge, condition, copyable, empty_list, maybe_time, more_filters, pager, tenant_field, time, time_input, verbatim,
 };
 
 /// The list, or with the parameter `position` one delivery.
@@ -119,12 +119,14 @@ pub(super) fn filters(context: &PageContext) -> Markup {
                     option value=(state) selected[state == context.given("state")] { (context.label(label)) }
                 }
             } }
-            (condition(context, "event_id", L::DeliveryEventId))
-            (condition(context, "aggregate_id", L::DeliveryAggregate))
-            (time_input(context, "from", L::PublishedFrom))
-            (time_input(context, "to", L::PublishedBefore))
             (tenant_field(context))
             button { (context.label(L::Search)) }
+            (more_filters(context, &["event_id", "aggregate_id", "from", "to"], &html! {
+                (condition(context, "event_id", L::DeliveryEventId))
+                (condition(context, "aggregate_id", L::DeliveryAggregate))
+                (time_input(context, "from", L::PublishedFrom))
+                (time_input(context, "to", L::PublishedBefore))
+            }))
         }
     }
 }

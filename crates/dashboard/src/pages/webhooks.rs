@@ -4,6 +4,8 @@ use chrono::TimeDelta;
 use judge_relay_api::auth::Permission;
 use judge_relay_api::error::ApiError;
 use judge_relay_operations::events::webhooks::find;
+use judge_relay_protocol::webhook::TEST_EVENT;
+use judge_relay_protocol::webhook::event_types::BUILT_IN;
 use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MAX};
 use judge_relay_store::events::webhooks::WebhookAttempt;
 use judge_relay_store::events::webhooks::endpoints::{self, WebhookEndpoint};
@@ -13,20 +15,17 @@ use super::webhook_deliveries::request;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{badge, empty, number, span, time, verbatim};
+use crate::parts::{badge, empty, header, number, on_demand, opener, span, time, verbatim};
+
+const EVERY_TYPE: &str = "*";
 
 /// The list of endpoints.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     context.caller.must(Permission::ManageTokens)?;
     let all = context.api.store(endpoints::list(&context.api.pool, Some(&context.caller.tenant))).await?;
     let body = html! {
-        div.lead { div { h1 { (context.label(L::Webhooks)) } p.quiet { (context.label(L::WebhooksHelp)) } } }
-        form.act.sheet.bar data-url=(context.api("admin/webhooks")) data-reveal="secret"
-            data-confirm=(context.label(L::NewEndpointConfirm)) data-ask=(context.label(L::NewEndpointEffect)) {
-            label { span { (context.label(L::Name)) } input name="name" required maxlength="64" autocomplete="off"; }
-            (settings(context, "", "*", false, None))
-            button { (context.label(L::NewEndpoint)) }
-        }
+        (header(context, L::Webhooks, L::WebhooksHelp, &opener(context, "new", L::NewEndpoint, "")))
+        (on_demand(context, "new", L::NewEndpoint, &new_endpoint(context)))
         section.sheet.bare { @if all.is_empty() { (empty(context, L::NoEndpoints)) } @else {
             div.scroll { table.cards {
                 (heading(context, &[L::Name, L::State, L::EndpointUrl, L::Waiting, L::Behind, L::Parked]))
@@ -48,6 +47,16 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         } }
     };
     Ok(Page::live(context.label(L::Webhooks), body))
+}
+
+fn new_endpoint(context: &PageContext) -> Markup {
+    html! {
+        form.act.stack data-url=(context.api("admin/webhooks")) data-reveal="secret"
+            data-confirm=(context.label(L::NewEndpointConfirm)) data-ask=(context.label(L::NewEndpointEffect)) {
+            (settings(context, None))
+            div { button { (context.label(L::Create)) } }
+        }
+    }
 }
 
 /// The state and settings of one endpoint.
@@ -82,19 +91,6 @@ pub(super) async fn endpoint(context: &PageContext, name: &str) -> Result<Page, 
         }
         // Always there, so that a live update leaves the forms below alone.
         div.stack { (results(context, &endpoint)) }
-        form.act.sheet.bar data-method="PATCH" data-url=(url(""))
-            data-confirm=(context.named(L::ChangeEndpointNamed, name)) data-ask=(context.label(L::ChangeEndpointEffect)) {
-            (settings(context, &endpoint.url, &endpoint.event_types.join(", "), endpoint.details, endpoint.concurrency_max))
-            button { (context.label(L::Save)) }
-        }
-        form.act.sheet.bar data-url=(url(":rotate")) data-reveal="secret"
-            data-confirm=(context.named(L::RotateSecretNamed, name)) data-ask=(context.label(L::RotateSecretEffect)) {
-            label {
-                span { (context.label(L::SecretOverlap)) }
-                input type="number" name="overlap_seconds" data-kind="number" min="0" max=(OVERLAP_SECONDS_MAX) value=(OVERLAP_SECONDS);
-            }
-            button.plain { (context.label(L::RotateSecret)) }
-        }
         section.sheet { dl.facts {
             (fact(L::Waiting, count(context, name, "pending", endpoint.pending)))
             (fact(L::Behind, html! { (lag(context, &endpoint)) }))
@@ -107,6 +103,19 @@ pub(super) async fn endpoint(context: &PageContext, name: &str) -> Result<Page, 
             @if let Some(at) = endpoint.old_secrets_expire_at.iter().max() { (fact(L::OldSecretsUntil, time(context, *at))) }
             @if let Some(last) = endpoint.last_attempt.as_ref().filter(|last| last.error.is_none()) { (fact(L::LastWebhookRequest, request(context, last))) }
         } }
+        form.act.sheet.stack data-method="PATCH" data-url=(url(""))
+            data-confirm=(context.named(L::ChangeEndpointNamed, name)) data-ask=(context.label(L::ChangeEndpointEffect)) {
+            (settings(context, Some(&endpoint)))
+            div { button { (context.label(L::Save)) } }
+        }
+        form.act.sheet.bar data-url=(url(":rotate")) data-reveal="secret"
+            data-confirm=(context.named(L::RotateSecretNamed, name)) data-ask=(context.label(L::RotateSecretEffect)) {
+            label {
+                span { (context.label(L::SecretOverlap)) }
+                input type="number" name="overlap_seconds" data-kind="number" min="0" max=(OVERLAP_SECONDS_MAX) value=(OVERLAP_SECONDS);
+            }
+            button.plain { (context.label(L::RotateSecret)) }
+        }
     };
     Ok(Page::live(name, body))
 }
@@ -124,26 +133,50 @@ fn results(context: &PageContext, endpoint: &WebhookEndpoint) -> Markup {
     }
 }
 
-fn settings(
-    context: &PageContext,
-    url: &str,
-    event_types: &str,
-    details: bool,
-    concurrency_max: Option<i32>,
-) -> Markup {
+/// The fields of a new endpoint, or those of this one with their values.
+fn settings(context: &PageContext, endpoint: Option<&WebhookEndpoint>) -> Markup {
     html! {
-        label { span { (context.label(L::EndpointUrl)) } input type="url" name="url" value=(url) size="36" required autocomplete="off"; }
-        label { span { (context.label(L::EndpointEventTypes)) } input name="event_types" value=(event_types) data-kind="list" required; }
-        label {
-            span { (context.label(L::Verdict)) }
-            select name="details" data-kind="json" {
-                option value="false" { (context.label(L::WithoutDetails)) }
-                option value="true" selected[details] { (context.label(L::WithDetails)) }
+        div.bar {
+            @if endpoint.is_none() {
+                label { span { (context.label(L::Name)) } input name="name" required maxlength="64" autocomplete="off"; }
+            }
+            label.grow {
+                span { (context.label(L::EndpointUrl)) }
+                input type="url" name="url" value=[endpoint.map(|endpoint| &endpoint.url)] required autocomplete="off";
+            }
+            label.time {
+                span { (context.label(L::Verdict)) }
+                select name="details" data-kind="json" {
+                    option value="false" { (context.label(L::WithoutDetails)) }
+                    option value="true" selected[endpoint.is_some_and(|endpoint| endpoint.details)] { (context.label(L::WithDetails)) }
+                }
+            }
+            label {
+                span { (context.label(L::EndpointConcurrencyMax)) }
+                input type="number" name="concurrency_max" value=[endpoint.and_then(|endpoint| endpoint.concurrency_max)]
+                    min="1" max="100" placeholder="–" data-kind="number" data-empty="null";
             }
         }
-        label {
-            span { (context.label(L::EndpointConcurrencyMax)) }
-            input type="number" name="concurrency_max" value=[concurrency_max] min="1" max="100" placeholder="–" data-kind="number" data-empty="null";
+        (event_types(context, endpoint.map_or(&[EVERY_TYPE.to_owned()], |endpoint| &endpoint.event_types)))
+    }
+}
+
+/// A box for each built-in type and each custom one that is `chosen`, and a field for more names.
+fn event_types(context: &PageContext, chosen: &[String]) -> Markup {
+    let mut offered: Vec<&str> = [EVERY_TYPE].into_iter().chain(BUILT_IN).filter(|name| *name != TEST_EVENT).collect();
+    let custom: Vec<&str> = chosen.iter().map(String::as_str).filter(|name| !offered.contains(name)).collect();
+    offered.extend(custom);
+    html! {
+        fieldset.choices {
+            legend { (context.label(L::EndpointEventTypes)) }
+            @for name in offered { label.check data-key=(name) {
+                input type="checkbox" name="event_types" value=(name) data-kind="item" checked[chosen.iter().any(|one| one == name)];
+                @if name == EVERY_TYPE { (context.label(L::EveryEventType)) } @else { (verbatim(name)) }
+            } }
+        }
+        label.narrow {
+            span { (context.label(L::CustomEventTypes)) }
+            input name="event_types" data-kind="list" data-empty="[]" autocomplete="off";
         }
     }
 }

@@ -1,9 +1,6 @@
 //! Labels of the navigation, the settings, the command palette and the connection status.
 
 labels! {
-    GroupJudging "Judging" "评测"
-    GroupCourse "Course or contest" "课程或比赛"
-    GroupRecovery "Recovery" "故障处理"
     GroupSystem "System" "系统"
     GroupAdministration "Administration" "管理"
     DashboardTitle "Dashboard" "控制台"
@@ -29,4 +26,6 @@ labels! {
     SessionEnded "Your session has ended" "会话已结束"
     SessionEndedHelp "The token was revoked or has expired. What you typed is still on the page. Sign in to continue." "令牌已被吊销或已过期。已输入的内容仍保留在页面上，登录后即可继续。"
     SignedInAgain "Signed in. If an action was interrupted, repeat it." "已登录。如有操作被中断，请重新执行。"
+    Help "Help" "帮助"
+    Manual "Manual" "手册（英文）"
 }

@@ -28,4 +28,7 @@ labels! {
     SearchAuditWords "Person, action, reason, user, problem or id" "操作者、操作、原因、用户、题目或编号"
     AffectedSubmissions "Submissions: {}" "提交：{} 个"
     AffectedFirst "The first {} of {} submissions" "前 {} 个提交，共 {} 个"
+    MoreFilters "More filters" "更多筛选条件"
+    Create "Create" "创建"
+    NewReplay "Replay events" "重放事件"
 }

@@ -21,7 +21,7 @@ labels! {
     NoneIsWaiting "none is waiting" "没有等待中的提交"
     WaitsSince "since {}" "提交于 {}"
     SlotsBusy "{} of {} slots busy" "已占用 {} / {}"
-    NeedsObserverKey "needs the observer key" "需要观察者密钥"
+    NeedsObserverKey "no observer key" "需要观察者密钥"
 
     // Charts.
     Charts "Charts" "图表"
@@ -66,4 +66,17 @@ labels! {
     AskAboutLanes "Your token cannot change lanes. Ask an operator who has shared controls." "您的令牌不能更改通道。请联系拥有共享控制权的操作员。"
     AskAboutTokens "Your token cannot manage tokens. Ask an administrator." "您的令牌不能管理令牌。请联系管理员。"
     AskAboutWebhooks "Your token cannot open the page Webhooks. Ask an administrator, or whoever runs the receiver." "您的令牌不能打开 Webhook 页面。请联系管理员或接收方的维护者。"
+
+    // The first steps.
+    GetStarted "Get started" "开始使用"
+    FirstStepUpload "A problem is a zip of test cases: an input such as 1.in, and the expected output in 1.out. Contest packages work too."
+        "题目就是测试点的 zip：输入文件（如 1.in）和对应的期望输出（如 1.out）。也可以上传比赛题目包。"
+    HowToPrepareProblem "How to prepare one" "如何准备题目"
+    TryProgram "Try a program" "试运行程序"
+    FirstStepTry "Paste a program and run it on your problem, or on any input that you type." "粘贴一个程序，用您的题目或任意输入运行它。"
+    GradeOrConnect "Grade a class or connect your site" "为班级评分，或接入您的网站"
+    FirstStepUse "Upload your students' work from Moodle, Canvas or Blackboard, or have your backend submit programs through the API."
+        "上传从 Moodle、Canvas 或 Blackboard 下载的学生作业，或让您的后端通过 API 提交程序。"
+    GradeClass "Grade a class" "为班级评分"
+    ConnectBackend "Connect a backend" "接入后端"
 }

@@ -5,7 +5,6 @@ labels! {
     // The list.
     SearchSubmissions "User, problem, contest or ID" "用户、题目、比赛或编号"
     ProgramLanguage "Language" "语言"
-    ExactFilters "Filter by exact ID, lane or waiting time" "按完整编号、通道或等待时间筛选"
     ShowFilters "Show filters" "显示筛选条件"
     FiltersInEffect "Filters" "筛选"
     RemoveFilter "Remove filter" "移除筛选条件"

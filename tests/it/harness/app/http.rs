@@ -106,8 +106,8 @@ pub(super) async fn exchange(method: &str, url: &str, headers: &[(&str, &str)], 
     let text = |value: &HeaderValue| String::from_utf8_lossy(value.as_bytes()).into_owned();
     let headers = head.headers.iter().map(|(name, value)| (name.to_string(), text(value))).collect();
     let body = read_whole(body, usize::MAX, PATIENCE).await.map_err(|error| error.to_string())?;
-    let is_zip = body.starts_with(b"PK\x03\x04");
-    let text = if is_zip { hex::encode(body) } else { String::from_utf8(body.to_vec()).expect("UTF-8") };
+    let is_binary = body.starts_with(b"PK\x03\x04") || body.starts_with(b"\x89PNG");
+    let text = if is_binary { hex::encode(body) } else { String::from_utf8(body.to_vec()).expect("UTF-8") };
     Ok(Answer { url: url.to_owned(), status: head.status.as_u16(), headers, text })
 }
 

@@ -15,7 +15,7 @@ use maud::{Markup, html};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{empty, maybe_time, verbatim, with_code};
+use crate::parts::{empty, header, maybe_time, verbatim, with_code};
 
 /// A crash is highlighted for this long, because the restart is usually over before the page's next update.
 const CRASH_IS_RECENT: TimeDelta = TimeDelta::seconds(15);
@@ -35,7 +35,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         groups.push((L::OfAnotherVersion, unknown.into_iter().collect()));
     }
     let body = html! {
-        div.lead { div { h1 { (context.label(L::Actors)) } p.quiet { (context.label(L::ActorsHelp)) } } }
+        (header(context, L::Actors, L::ActorsHelp, &html! {}))
         @if context.may_operate() && !context.may_control() {
             p.quiet { (with_code(context.label(L::NeedsSharedControls))) }
         }

@@ -1,6 +1,7 @@
 //! The overview: key figures and notices first, then lanes, judgers and the stages. The wall screen is its read-only
 //! part. An actor appears only in a notice.
 
+mod first_steps;
 mod journey;
 mod notices;
 mod tiles;
@@ -36,7 +37,14 @@ pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
     let caller = &context.caller;
     let reader = format!("{:?}", whose(caller));
     let tenant = caller.tenant.clone();
-    let (statistics, lanes, controller, oldest, facts) = tokio::join!(
+    let (first_steps, statistics, lanes, controller, oldest, facts) = tokio::join!(
+        async {
+            if is_wall {
+                html! {}
+            } else {
+                first_steps::section(context).await
+            }
+        },
         panels::load(context, &reader, async move |pool| {
             let hour = statistics::read(pool, Span::Hour, None).await?;
             let recent = statistics::read_range(pool, Span::Hour, now - RECENT..now, None).await?;
@@ -61,9 +69,10 @@ pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
         @if is_wall { h1 { span.skip { (title) " " } (summary(context, &notices, &tiles, facts.current().is_some())) } } @else {
             div.lead {
                 h1 { (title) }
-                a.button.plain href=(context.to("wall")) data-command=(context.label(L::GroupJudging)) { (icon("wall")) (context.label(L::WallScreen)) }
+                a.button.plain href=(context.to("wall")) data-command=(context.label(L::Pages)) { (icon("wall")) (context.label(L::WallScreen)) }
             }
         }
+        (first_steps)
         (tiles.row(context))
         div.panels {
             section.sheet #notices { (notices::list(context, &facts, &notices, is_wall)) }
@@ -71,7 +80,7 @@ pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
                 charts::throughput(context, &Timeline { statistics, markers })
             })) }
             section.sheet.bare.whole[!is_wall] #lanes { (lanes.show(context, L::Lanes, |all| {
-                lanes::loads(context, all, context.may_control() && !is_wall)
+                lanes::table(context, all, context.may_control() && !is_wall, false)
             })) }
             section.sheet.whole[!is_wall] #controller { (controller.show(context, L::Controller, |(status, _)| self::controller(context, status))) }
             @if !is_wall { section.sheet.whole #journey {

@@ -64,7 +64,7 @@ pub(crate) async fn form(context: &PageContext, lanes: &[String], text: Option<&
                 } }
             }
             details.exact-filters {
-                summary { (context.label(L::ExactFilters)) }
+                summary { (context.label(L::MoreFilters)) }
                 div.grid { @for (filter, label, kind) in EXACT {
                     @match (filter, kind) {
                         (_, Some(kind)) => (chooser::field(context, filter, kind)),

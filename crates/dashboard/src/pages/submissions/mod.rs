@@ -24,7 +24,7 @@ use crate::csv::{self, Sheet, maybe};
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::pages::scores;
-use crate::parts::{at_least, badge, empty, no_submissions, pager, span, time, verbatim};
+use crate::parts::{at_least, badge, empty, no_submissions, opener, pager, span, time, verbatim};
 
 /// With this parameter, the page holds only the number of matches with a higher id. The script polls it.
 const NEWER_THAN: &str = "newer_than";
@@ -63,7 +63,12 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let form = filters::form(context, &lanes, list.terms.text.as_deref()).await?;
     let counts = filters::counts(context, &search, &list.selection).await;
     let body = html! {
-        div.lead { h1 { (title) } @if list.before.is_none() { (announcement(context, ids.first().copied())) } @if !rows.is_empty() { (csv::link(context)) } }
+        div.lead {
+            h1 { (title) }
+            @if list.before.is_none() { (announcement(context, ids.first().copied())) }
+            div.bar { @if !rows.is_empty() { (csv::link(context)) } (opener(context, "try", L::SubmitOne, "plain")) }
+        }
+        @if context.may_operate() { (program_form::section(context, &lanes).await?) }
         (form)
         section.sheet.bare {
             (counts)
@@ -75,7 +80,6 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         @if context.may_operate() && !rows.is_empty() {
             (actions::bulk(context, &lanes, &list.conditions, &rows, list.before.is_none() && next.is_none()))
         }
-        @if context.may_operate() { (program_form::section(context, &lanes).await?) }
     };
     Ok(Page::still(title, body))
 }

@@ -9,17 +9,15 @@ use maud::{Markup, html};
 use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
+use crate::parts::on_demand;
 
 pub(super) async fn section(context: &PageContext, lanes: &[String]) -> Result<Markup, ApiError> {
     let languages = context.api.store(languages::list(&context.api.pool)).await?.items;
-    Ok(html! {
-        details.sheet {
-            summary { (context.label(L::SubmitOne)) }
-            (short_form(context, &common_fields(context, lanes), &languages))
-            details #long-form { summary { (context.label(L::SubmitLongForm)) } (long_form(context, lanes)) }
-        }
-        div #run-result aria-live="polite" {}
-    })
+    let forms = html! {
+        (short_form(context, &common_fields(context, lanes), &languages))
+        details #long-form { summary { (context.label(L::SubmitLongForm)) } (long_form(context, lanes)) }
+    };
+    Ok(with_result(context, &forms))
 }
 
 /// The form on a problem's own page.
@@ -29,10 +27,11 @@ pub(crate) async fn for_problem(context: &PageContext, problem_id: &str) -> Resu
         input type="hidden" name="problem_id" value=(problem_id) data-kind="verbatim";
         (chooser::often_new(context, "user_id", NameKind::User))
     };
-    Ok(html! {
-        details.sheet #try { summary { (context.label(L::SubmitOne)) } (short_form(context, &fields, &languages)) }
-        div #run-result aria-live="polite" {}
-    })
+    Ok(with_result(context, &short_form(context, &fields, &languages)))
+}
+
+fn with_result(context: &PageContext, forms: &Markup) -> Markup {
+    html! { (on_demand(context, "try", L::SubmitOne, forms)) div #run-result aria-live="polite" {} }
 }
 
 fn short_form(context: &PageContext, fields: &Markup, languages: &[Language]) -> Markup {

@@ -1,0 +1,48 @@
+// Erases a user: a preview, a confirmation that requires the user's ID, and then requests until nothing is left.
+
+/**
+ * @param {HTMLFormElement} form
+ * @param {RequestBody} body
+ */
+async function confirmErasure(form, body) {
+  const { confirm = "", ask: effect = "", typeId = "", notFound = "", similar = "" } = form.dataset;
+  const preview = await callApi(form, { ...body, dry_run: "true" });
+  const { found, submissions, expired, shadows_and_runs, scopes, other_scopes, similar_users, warning } = preview;
+  const others = similar_users.length ? [make("p", {}, similar), tableOf(similar_users)] : [];
+  if (!found) return void (await ask(notFound, [valuesOf(form), tableOf(other_scopes), ...others]));
+
+  const userId = JSON.parse(String(body.user_id));
+  const typed = make("input", { name: "typed_id", autocomplete: "off" });
+  const yes = make("button", { value: "yes", class: "danger", disabled: "" }, confirm);
+  typed.addEventListener("input", () => {
+    yes.disabled = typed.value.trim() !== userId;
+  });
+  const content = [
+    make("p", {}, effect),
+    valuesOf(form),
+    tableOf([{ submissions, expired, shadows_and_runs }]),
+    tableOf(scopes),
+    make("p", {}, apiText(warning ?? "")),
+    ...others,
+    make("label", {}, make("span", {}, fill(typeId, userId)), typed),
+  ];
+  return (await ask(fill(words.question, confirm), content, words.back, yes)) === "yes";
+}
+
+/** @param {HTMLFormElement} form */
+async function eraseUser(form) {
+  const body = bodyOf(form);
+  if (!(await confirmErasure(form, body))) return;
+  const [status] = all(form, "p", "#erasure-status");
+  try {
+    for (let progress = /** @type {ApiObject} */ ({}); !progress.finished; ) {
+      status.replaceChildren(form.dataset.started ?? "", " ", apiText(progress.warning ?? ""));
+      await translateTexts(status);
+      progress = await callApi(form, { ...body, confirm: "true" });
+    }
+  } finally {
+    status.replaceChildren();
+  }
+  await refresh();
+  toast(form.dataset.finished ?? "");
+}
