@@ -90,9 +90,9 @@ fn a_problem_is_rejudged_compared_and_applied_but_for_one_in_seven_clicks() {
         browser.until("document.activeElement.name === 'selection.problem_id'").await;
         browser.keys("shortest path").await;
         browser.press("form.act button").await;
-        browser.until_it_says("3 match. They are judged again for comparison.").await;
+        browser.until_it_says("3 match. They'll be rejudged for comparison.").await;
         browser.press("dialog button[value=yes]").await;
-        browser.until_it_says("An operator applies the new verdicts or discards them.").await;
+        browser.until_it_says("An operator can now apply or discard the new verdicts.").await;
         browser.press("tr:has(a[title^='Émile']) [data-applies]").await;
         let row =
             browser.run("return document.querySelector('tr[data-key]').innerText.trim().replace(/\\s+/g, ' ')").await;
@@ -144,7 +144,7 @@ fn the_box_in_the_header_covers_all_pages_and_the_confirmation_lists_what_is_app
         browser.write("[name='selection.problem_id']", "800").await;
         browser.press("form.act button").await;
         browser.press("dialog button[value=yes]").await;
-        browser.until_it_says("An operator applies the new verdicts or discards them.").await;
+        browser.until_it_says("An operator can now apply or discard the new verdicts.").await;
         let batch = format!("rejudges/{}", rows(&database, "select id from rejudge_batches").await[0]);
         submit(dashboard, 6, 0, 0, ACCEPTED).await;
         let confirmation_lists = async |expected: &str| {

@@ -194,9 +194,9 @@ async fn compare_and_apply(dashboard: &Dashboard) {
     dashboard.open_form("rejudges").await;
     browser.write("[name='selection.problem_id']", "1000").await;
     browser.press("form.act button").await;
-    browser.until_it_says("3 match. They are judged again for comparison.").await;
+    browser.until_it_says("3 match. They'll be rejudged for comparison.").await;
     browser.press("dialog button[value=yes]").await;
-    browser.until_it_says("An operator applies the new verdicts or discards them.").await;
+    browser.until_it_says("An operator can now apply or discard the new verdicts.").await;
     let rows = "[...document.querySelectorAll('tr[data-key]')].map((row) => row.lastChild.innerText).sort().join()";
     browser.until(&format!("{rows} === 'Not applied,Not applied,Not applied'")).await;
     for width in [390, 1280] {
@@ -268,7 +268,7 @@ async fn an_operator_looks_by_time_and_by_state_and_gives_up_what_was_only_compa
     let shadow = json!({ "selection": { "ids": [judged] }, "shadow": true });
     let batch = dashboard.call("/v1/admin/rejudge-batches", &shadow).await;
     dashboard.go(&format!("rejudges/{}", batch["id"].as_str().unwrap())).await;
-    browser.until_it_says("An operator applies the new verdicts or discards them.").await;
+    browser.until_it_says("An operator can now apply or discard the new verdicts.").await;
     browser.press("form[data-url$=':cancel'] button").await;
     browser.until_it_says("0 verdicts will change.").await;
     browser.press("dialog button[value=yes]").await;
@@ -311,7 +311,7 @@ async fn an_operator_acts_on_chosen_rows_on_all_that_match_and_on_one() {
     read_until(&dashboard.app, &other, "cancelled").await;
 
     dashboard.go(&format!("submissions/{one}")).await;
-    command(browser, "form[data-url$=':rejudge'] button", "It is judged again.").await;
+    command(browser, "form[data-url$=':rejudge'] button", "It will be rejudged").await;
     dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
     browser.until("document.querySelector('h1').innerText.includes('Accepted')").await;
 

@@ -72,7 +72,7 @@ async fn from_the_table_to_a_case() {
     browser.press("dialog button[value=yes]").await;
     browser.until("location.pathname.includes('/rejudges/')").await;
     dashboard.go("results?course_id=cs1").await;
-    browser.until_it_says("A comparison already waits.").await;
+    browser.until_it_says("A comparison is already waiting.").await;
 
     dashboard.go("dead-letters").await;
     browser.until_it_says("The judge rejected it: ").await;

@@ -46,7 +46,7 @@ async fn an_administrator_finds_why_a_webhook_fails() {
     browser.until_it_says("Émile Zola").await;
     let submission = browser.run("return document.querySelector('td a[href*=\"submissions/\"]').pathname").await;
     browser.press("form[data-url$=':repeat'] button").await;
-    browser.until_it_says("Repeat 1 delivery?").await;
+    browser.until_it_says("Resend 1 delivery?").await;
     browser.press("dialog button.plain").await;
     let csv = browser.run("return fetch(document.querySelector('a.csv').href).then((file) => file.text())").await;
     assert!(csv.as_str().is_some_and(|csv| csv.lines().count() == 2 && csv.contains(CAUSE)), "{csv}");
@@ -71,7 +71,7 @@ async fn an_administrator_finds_why_a_webhook_fails() {
     dashboard.switch_to(&dashboard.token("the tenant's", "admin").await).await;
     for (_, page) in &pages {
         dashboard.go(page).await;
-        browser.until_it_says("only the environment's administrator sees its answer").await;
+        browser.until_it_says("only the environment's administrator can see its response").await;
         browser.until("!/Data too long|bad signature|accounts/.test(document.body.innerHTML)").await;
     }
 }
@@ -114,7 +114,7 @@ async fn an_administrator_creates_tests_enables_repeats_and_deletes_an_endpoint(
     browser.until("!document.querySelector(\"form[data-url$=':enable']\")").await;
     dashboard.submit("key", ACCEPTED).await;
     receiver.answer(410).await;
-    browser.until_it_says("The receiver answered 410.").await;
+    browser.until_it_says("The receiver returned a 410.").await;
     confirm("data-url$=':enable'").await;
     let first = receiver.answer(200).await;
     browser.until_it_says("HTTP 200").await;

@@ -154,7 +154,9 @@ async fn a_batch_says_why_it_waits() {
     // The first report may have become stale meanwhile.
     report_faults(relay, &jobs, 0).await;
     let page = dashboard.page(&session, &format!("rejudges/{batch}")).await.text;
-    for words in ["no sandbox can judge java: 2", "fails to get their test data: 2", "towards the 6 rejudges"] {
+    for words in
+        ["no sandbox can judge java: 2", "can't fetch their test data: 2", "toward the limit of 6 concurrent rejudges"]
+    {
         assert!(page.contains(words), "{words}: {page}");
     }
 }

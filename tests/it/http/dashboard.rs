@@ -62,7 +62,7 @@ async fn the_token_is_kept_where_no_script_reads_it_and_no_page_shows_it() {
 #[actix::test]
 async fn only_people_get_in_and_a_revoked_token_ends_the_session() {
     let scene = scene().await;
-    for (token, said) in [("made-up", "No such token"), (CLIENT, "for your site&#39;s back end")] {
+    for (token, said) in [("made-up", "was revoked or has expired"), (CLIENT, "for your site&#39;s backend")] {
         let answer = scene.sign_in(token, &[]).await;
         assert_eq!((answer.status, answer.header("set-cookie")), (401, None), "{answer:?}");
         assert!(answer.text.contains(said) || answer.text.contains(&said.replace("&#39;", "'")), "{}", answer.text);
