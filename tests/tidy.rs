@@ -12,6 +12,8 @@ mod alerts;
 mod boundaries;
 #[path = "tidy/crate_readmes.rs"]
 mod crate_readmes;
+#[path = "tidy/dependencies.rs"]
+mod dependencies;
 #[path = "it/harness/generated.rs"]
 mod generated;
 #[path = "tidy/guarantees.rs"]

@@ -2,15 +2,15 @@
 
 use std::time::{Duration, Instant};
 
-use judge_relay_protocol::retry::Backoff;
-
-const RETRY: Backoff = Backoff { base: Duration::from_millis(250), max: Duration::from_secs(2) };
+/// The first retry is immediate. After that, the pause doubles from the shortest to the longest.
+const SHORTEST_PAUSE: Duration = Duration::from_millis(250);
+const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 const REMIND_EVERY: Duration = Duration::from_secs(60);
 
 /// The pauses between attempts to reach a store.
 #[derive(Default)]
 pub struct Retries {
-    failures: u32,
+    next_pause: Duration,
     logged: Option<(String, Instant)>,
 }
 
@@ -21,7 +21,22 @@ impl Retries {
             log::warn!("{failure}");
             self.logged = Some((failure, Instant::now()));
         }
-        tokio::time::sleep(RETRY.ceiling(self.failures)).await;
-        self.failures = self.failures.saturating_add(1);
+        tokio::time::sleep(self.next_pause).await;
+        self.next_pause = (self.next_pause * 2).clamp(SHORTEST_PAUSE, LONGEST_PAUSE);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn pauses_double_up_to_two_seconds() {
+        let mut retries = Retries::default();
+        for expected_ms in [0, 250, 500, 1_000, 2_000, 2_000] {
+            let start = tokio::time::Instant::now();
+            retries.wait("the store is down".to_owned()).await;
+            assert_eq!(start.elapsed().as_millis(), expected_ms);
+        }
     }
 }

@@ -7,7 +7,7 @@ use anyhow::{Context, bail, ensure};
 use hyper::Method;
 use judge_relay_base::visible;
 use judge_relay_cli::err;
-use judge_relay_protocol::states::ActorState;
+use judge_relay_protocol::states::ReportedState;
 use judge_relay_store::delivery::instances::actors::{ActorSnapshot, InstanceActors};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
@@ -94,7 +94,7 @@ async fn fail(admin: &Client, replica: &InstanceActors, how: &str, name: &str) -
     loop {
         sleep(LOOK_EVERY).await;
         let actor = snapshot(admin, instance, name).await?;
-        if actor.restarts > before && actor.state == ActorState::Running {
+        if actor.restarts > before && actor.state == ReportedState::Running {
             return Ok(());
         }
         ensure!(

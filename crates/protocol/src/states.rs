@@ -1,8 +1,6 @@
 //! The states of judgings, outbox rows, rejudge batches, replays, webhooks and actors. Those of submissions and attempts
 //! are in [`crate::submission`].
 
-use utoipa::ToSchema;
-
 use crate::named_enum;
 
 named_enum! {
@@ -96,20 +94,13 @@ named_enum! {
 }
 
 named_enum! {
-    /// The lifecycle state of an actor.
-    #[derive(ToSchema)]
-    pub enum ActorState {
-        /// Created, but it has not run yet.
+    /// The state that a replica has reported for an actor. `ActorState` in the supervisor explains each value.
+    pub enum ReportedState {
         Starting = "starting",
-        /// It is running, even if its passes fail: an outage is not a crash.
         Running = "running",
-        /// It failed and waits to be restarted.
         BackingOff = "backing_off",
-        /// It failed more often than its policy allows and restarts at most once a minute, until it is healthy again.
         Failing = "failing",
-        /// It finishes its current work and starts no new pass.
         Draining = "draining",
-        /// Its loop has ended after a drain, its thread has stopped, or it was given up.
         Stopped = "stopped",
     }
 }

@@ -3,9 +3,26 @@
 //! They carry no handle to the actor, so reading them never waits for it.
 
 use chrono::{DateTime, Utc};
-use judge_relay_protocol::states::ActorState;
 use serde::Serialize;
 use utoipa::ToSchema;
+
+/// The lifecycle state of an actor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ActorState {
+    /// Created, but it has not run yet.
+    Starting,
+    /// It is running, even if its passes fail: an outage is not a crash.
+    Running,
+    /// It failed and waits to be restarted.
+    BackingOff,
+    /// It failed more often than its policy allows and restarts at most once a minute, until it is healthy again.
+    Failing,
+    /// It finishes its current work and starts no new pass.
+    Draining,
+    /// Its loop has ended after a drain, its thread has stopped, or it was given up.
+    Stopped,
+}
 
 /// How an actor failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use actix::{Actor, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
 use judge_relay_base::kill_point::KillPoint;
-use judge_relay_base::telemetry::{METRICS, destination_kind};
+use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::outgoing::unpublishable;
 use judge_relay_store::delivery::outbox::{self, Leased, Published, Unpublished};
@@ -205,4 +205,9 @@ fn entry(row: &Leased) -> EventOut {
         occurred_ms: row.occurred_ms,
         payload: row.payload.to_string(),
     }
+}
+
+/// Maps all `judge:<lane>` destinations to one label value.
+fn destination_kind(destination: &Destination) -> &'static str {
+    if *destination == Destination::EVENTS { "events" } else { "judge" }
 }

@@ -11,11 +11,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use judge_relay_base::visible::sanitised;
+use judge_relay_protocol::states::ReportedState;
 use judge_relay_store::delivery::instances::actors as store;
 use judge_relay_store::delivery::instances::actors::{
     ActorAction, ActorSnapshot, PendingCommand, ReportedFailure, ReportedPass,
 };
-use judge_relay_supervision::{ActorStatus, InjectedFault, PassOutcome, Progress, Registry};
+use judge_relay_supervision::{ActorState, ActorStatus, InjectedFault, PassOutcome, Progress, Registry};
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -135,12 +136,23 @@ fn snapshot_of(status: ActorStatus, engine: &Engine) -> ActorSnapshot {
     ActorSnapshot {
         errors: engine.errors.of(&status.name),
         name: status.name,
-        state: status.state.into(),
+        state: reported_state(status.state).into(),
         waits_for: status.waits_for,
         blocked_by: status.blocked_by.as_deref().map(sanitised),
         restarts: status.restarts,
         last_failure: status.last_failure.map(failure),
         last_pass: status.last_pass.map(pass),
         consecutive_errors: status.consecutive_errors,
+    }
+}
+
+fn reported_state(state: ActorState) -> ReportedState {
+    match state {
+        ActorState::Starting => ReportedState::Starting,
+        ActorState::Running => ReportedState::Running,
+        ActorState::BackingOff => ReportedState::BackingOff,
+        ActorState::Failing => ReportedState::Failing,
+        ActorState::Draining => ReportedState::Draining,
+        ActorState::Stopped => ReportedState::Stopped,
     }
 }

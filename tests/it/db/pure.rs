@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay_protocol::states::ActorState;
+use judge_relay_protocol::states::ReportedState;
 use judge_relay_store::OrUnknown;
 use judge_relay_store::audit::hash_of;
 use judge_relay_store::db::clock::DatabaseClock;
@@ -48,9 +48,9 @@ fn a_future_time_has_age_zero() {
 
 #[test]
 fn known_and_unknown_names_are_read_and_written_unchanged() {
-    for (name, known) in [("backing_off", Some(ActorState::BackingOff)), ("hibernating", None)] {
-        let from_column = OrUnknown::<ActorState>::named(name);
-        assert_eq!(from_column, serde_json::from_value::<OrUnknown<ActorState>>(name.into()).unwrap());
+    for (name, known) in [("backing_off", Some(ReportedState::BackingOff)), ("hibernating", None)] {
+        let from_column = OrUnknown::<ReportedState>::named(name);
+        assert_eq!(from_column, serde_json::from_value::<OrUnknown<ReportedState>>(name.into()).unwrap());
         assert_eq!((from_column.known(), from_column.as_str()), (known, name));
         assert_eq!(serde_json::to_value(&from_column).unwrap(), name);
         assert_eq!(from_column.required(format_args!("it")).ok(), known);

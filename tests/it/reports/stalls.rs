@@ -6,7 +6,7 @@ use chrono::TimeDelta;
 use judge_relay_operations::common::redaction::Clearance;
 use judge_relay_operations::reports::status::{Facts, Notice, NoticeCode};
 use judge_relay_protocol::fair_order::FairTag;
-use judge_relay_protocol::states::ActorState;
+use judge_relay_protocol::states::ReportedState;
 use judge_relay_store::db::locks;
 use judge_relay_store::delivery::instances::actors::{self, ActorSnapshot, ReportedErrors};
 use judge_relay_store::delivery::instances::heartbeat;
@@ -149,7 +149,7 @@ async fn unstored_verdicts_quote_the_error_to_the_administrator() {
     let instance = Uuid::new_v4();
     let applier = ActorSnapshot {
         name: "ResultApplier".to_owned(),
-        state: ActorState::Running.into(),
+        state: ReportedState::Running.into(),
         waits_for: String::new(),
         blocked_by: None,
         restarts: 0,

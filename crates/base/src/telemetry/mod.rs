@@ -4,7 +4,6 @@ pub mod logging;
 
 use std::sync::LazyLock;
 
-use judge_relay_protocol::Destination;
 use prometheus::process_collector::ProcessCollector;
 use prometheus::{
     Encoder, Gauge, GaugeVec, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec,
@@ -353,11 +352,6 @@ pub fn by_label(gauges: &impl prometheus::core::Collector) -> Vec<(String, f64)>
     let named = shown
         .filter_map(|metric| Some((metric.get_label().first()?.value().to_owned(), metric.get_gauge().get_value())));
     named.collect()
-}
-
-/// Maps all `judge:<lane>` destinations to one label value.
-pub fn destination_kind(destination: &Destination) -> &'static str {
-    if *destination == Destination::EVENTS { "events" } else { "judge" }
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@
 
 use judge_relay_operations::operator::actor_jobs::ActorJob;
 use judge_relay_protocol::Destination;
-use judge_relay_protocol::states::ActorState;
+use judge_relay_protocol::states::ReportedState;
 use judge_relay_store::delivery::instances::actors::InstanceActors;
 use judge_relay_store::recovery::reconciliation::{self, CountsByKind, ReconciliationCounts};
 use judge_relay_store::reports::outbox_reads::{self, Waiting};
@@ -162,7 +162,7 @@ fn actor(context: &PageContext, processes: &[InstanceActors], job: ActorJob) -> 
 }
 
 fn works(instance: &Instance<'_>) -> bool {
-    instance.actor.state == ActorState::Running && fault(instance).is_none()
+    instance.actor.state == ReportedState::Running && fault(instance).is_none()
 }
 
 /// What keeps a running actor from doing its job.

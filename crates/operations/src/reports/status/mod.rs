@@ -24,7 +24,7 @@ use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::controller::failures::FailedChecker;
 use judge_relay_protocol::controller::judge::JudgeKind;
-use judge_relay_protocol::states::ActorState;
+use judge_relay_protocol::states::ReportedState;
 use judge_relay_store::db::clock;
 use judge_relay_store::db::migrations::older_replicas;
 use judge_relay_store::delivery::controller::status::{self, ControllerStatus};
@@ -315,7 +315,7 @@ impl Facts {
                     Argument::verbatim(&process.hostname),
                     Argument::message(last_error(actor)),
                 ];
-                let is_down = actor.state.is_any_of(&[ActorState::Failing, ActorState::Stopped]);
+                let is_down = actor.state.is_any_of(&[ReportedState::Failing, ReportedState::Stopped]);
                 let problem = Notice::new(C::ActorFailing, values);
                 found.push(problem.severe_if(is_down).on("actors"));
             }
@@ -338,7 +338,7 @@ impl Redact for Facts {
 
 /// Whether this actor should be reported.
 fn is_unhealthy(actor: &ActorSnapshot) -> bool {
-    actor.state.is_any_of(&[ActorState::BackingOff, ActorState::Failing, ActorState::Stopped])
+    actor.state.is_any_of(&[ReportedState::BackingOff, ReportedState::Failing, ReportedState::Stopped])
         || actor.consecutive_errors >= ERRORS
 }
 

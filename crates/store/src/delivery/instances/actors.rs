@@ -6,7 +6,7 @@ use chrono::{DateTime, Utc};
 use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::named_enum;
-use judge_relay_protocol::states::ActorState;
+use judge_relay_protocol::states::ReportedState;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
@@ -28,7 +28,7 @@ pub struct ActorSnapshot {
     pub name: String,
     /// `starting`, `running`, `backing_off`, `failing`, `draining` or `stopped`.
     #[schema(value_type = String, example = "running")]
-    pub state: OrUnknown<ActorState>,
+    pub state: OrUnknown<ReportedState>,
     /// What the actor is waiting for.
     pub waits_for: String,
     /// The external failure that's blocking the actor, if any.
