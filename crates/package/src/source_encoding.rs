@@ -1,5 +1,6 @@
 //! Finds out which encoding a source or a settings file was saved in.
 
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, UTF_8};
 use judge_relay_judging::coding_declaration;
 
@@ -18,11 +19,11 @@ pub fn of(bytes: &[u8]) -> &'static Encoding {
 }
 
 fn guess(bytes: &[u8]) -> &'static Encoding {
-    let mut detector = chardetng::EncodingDetector::new();
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Allow);
     detector.feed(bytes, true);
     // A short comment fits many encodings. The hint prefers Windows-1252 or GBK among them.
     let country = if looks_western(bytes) { b"fr" } else { b"cn" };
-    detector.guess(Some(country), false)
+    detector.guess(Some(country), Utf8Detection::Deny)
 }
 
 /// Whether most bytes beyond ASCII stand alone, or as a pair within a word. Chinese has two for each character.

@@ -2,6 +2,7 @@
 
 use std::io::{self, Read};
 
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE};
 
 use super::Error;
@@ -197,9 +198,9 @@ fn guess(bytes: &[u8], is_last: bool) -> &'static Encoding {
     if runs().filter(|run| str::from_utf8(run).is_err()).count() * 2 <= runs().count() {
         return UTF_8;
     }
-    let mut detector = chardetng::EncodingDetector::new();
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Allow);
     detector.feed(bytes, is_last);
-    detector.guess(None, false)
+    detector.guess(None, Utf8Detection::Deny)
 }
 
 /// The first word that is not ASCII.

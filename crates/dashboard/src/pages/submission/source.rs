@@ -152,7 +152,7 @@ async fn diff(context: &PageContext, previous: &SubmissionRow, new: &[Listing]) 
         let before = old.lines.clone();
         let after = new.lines.clone();
         let operations =
-            web::block(move || capture_diff_slices_deadline(Algorithm::Myers, &before, &after, Some(deadline)));
+            web::block(move || capture_diff_slices_deadline(Algorithm::RawMyers, &before, &after, Some(deadline)));
         let hunks = group_diff_ops(operations.await.map_err(|_| ApiError::Internal)?, CONTEXT_LINES);
         changes.extend((!hunks.is_empty()).then_some(Change { old, new, hunks }));
     }
