@@ -27,7 +27,7 @@ fn files_of(test: &str) -> Vec<String> {
 }
 
 pub(super) fn is_a_test(test: &str) -> bool {
-    has_attribute(test, &["#[test]", "#[tokio::test", "#[actix_rt::test", "#[actix_web::test", "#[actix::test"])
+    has_attribute(test, &["#[test]", "#[tokio::test", "#[actix_rt::test", "#[actix::test"])
 }
 
 pub(super) fn is_slow(test: &str) -> bool {

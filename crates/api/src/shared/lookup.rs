@@ -116,7 +116,7 @@ mod tests {
     use super::*;
     use crate::shared::shared_reader::SharedReads;
 
-    #[actix_web::test]
+    #[actix::test]
     async fn a_panic_fails_only_its_key() {
         let mut actor = SharedReads::actor();
         let divide = async |keys: &[u8]| Ok(keys.iter().map(|key| 12 / key).collect());
@@ -127,7 +127,7 @@ mod tests {
         assert!(registry.snapshot()[0].last_failure.is_none());
     }
 
-    #[actix_web::test]
+    #[actix::test]
     async fn callers_share_statements_in_turn() {
         let statements = Arc::new(Mutex::new(Vec::new()));
         let recorded = Arc::clone(&statements);

@@ -69,7 +69,7 @@ mod tests {
     const LIMIT: Duration = Duration::from_secs(2);
     const READ_TAKES: Duration = Duration::from_millis(500);
 
-    #[actix_web::test]
+    #[actix::test]
     async fn a_slow_refresh_outlives_its_callers() {
         pause();
         let reads = AtomicUsize::new(0);

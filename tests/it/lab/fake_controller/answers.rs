@@ -55,7 +55,7 @@ fn at_the_recorded_time(config: Config) -> FakeController {
     controller
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn every_recorded_request_gets_the_recorded_answer() {
     let controller = at_the_recorded_time(accepting());
     for connection in 1..=8 {
@@ -83,7 +83,7 @@ async fn every_recorded_request_gets_the_recorded_answer() {
     }
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn the_root_says_hello_without_authentication_in_any_case_of_its_path() {
     let controller = start(accepting());
     let mut client = Client::connect(controller.address()).await;
@@ -98,7 +98,7 @@ async fn the_root_says_hello_without_authentication_in_any_case_of_its_path() {
     assert!(answer.ends_with(r#"{"statusCode":404,"message":"Cannot POST /c/v1","error":"Not Found"}"#), "{answer}");
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn an_idle_connection_is_closed_and_a_new_one_is_not() {
     let mut config = accepting();
     config.timing.idle_close = Duration::from_millis(20);
@@ -113,7 +113,7 @@ async fn an_idle_connection_is_closed_and_a_new_one_is_not() {
     assert_eq!(status_of(&fresh.answer().await), 201);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_timestamp_outside_the_minute_is_forbidden() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -125,7 +125,7 @@ async fn a_timestamp_outside_the_minute_is_forbidden() {
     assert_eq!(controller.journal().counters.refusals.get(&RequestRefusal::Skew), Some(&3));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_refused_request_has_still_used_up_its_nonce() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -140,7 +140,7 @@ async fn a_refused_request_has_still_used_up_its_nonce() {
     assert_eq!(status(controller.address(), request.signed()).await, Some(201));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_judgers_key_is_forbidden_and_an_unknown_key_is_a_server_error() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -152,7 +152,7 @@ async fn a_judgers_key_is_forbidden_and_an_unknown_key_is_a_server_error() {
     assert_eq!(status(controller.address(), request.signed()).await, Some(500));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn the_path_is_signed_as_sent_and_routed_in_any_case() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -161,7 +161,7 @@ async fn the_path_is_signed_as_sent_and_routed_in_any_case() {
     assert_eq!(status(controller.address(), request.signed()).await, Some(201));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_body_is_signed_as_javascript_prints_it_and_not_as_it_was_sent() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -175,7 +175,7 @@ async fn a_body_is_signed_as_javascript_prints_it_and_not_as_it_was_sent() {
     assert_eq!(status(controller.address(), sent).await, Some(201));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_chunked_body_is_read_and_a_compressed_one_is_not() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -195,7 +195,7 @@ async fn a_chunked_body_is_read_and_a_compressed_one_is_not() {
     assert!(answer.starts_with("HTTP/1.1 415 ") && answer.ends_with(body), "{answer}");
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn exactly_the_limit_passes_and_one_byte_more_does_not() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -207,7 +207,7 @@ async fn exactly_the_limit_passes_and_one_byte_more_does_not() {
     }
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_head_may_have_16_kib() {
     let controller = start(accepting());
     let head = |padding: usize| format!("GET /c/v1 HTTP/1.1\r\nPadding: {}\r\n\r\n", "x".repeat(padding));
@@ -216,7 +216,7 @@ async fn a_head_may_have_16_kib() {
     }
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn what_is_no_http_ends_the_connection_and_what_is_no_json_names_the_place() {
     let controller = start(accepting());
     let mut client = Client::connect(controller.address()).await;

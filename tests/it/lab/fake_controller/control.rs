@@ -15,7 +15,7 @@ async fn ask(address: std::net::SocketAddr, method: &str, path: &str, body: &Val
     (status_of(&answer), serde_json::from_str(body).unwrap())
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn switches_are_changed_one_by_one_and_unknown_ones_are_refused() {
     let controller = start(accepting());
     let address = controller.address();
@@ -42,7 +42,7 @@ async fn switches_are_changed_one_by_one_and_unknown_ones_are_refused() {
     }
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn the_journal_and_a_restart_are_asked_for_over_http() {
     let controller = start(accepting());
     let address = controller.address();

@@ -12,7 +12,7 @@ use super::client::{Client, exchange, job, status, status_of};
 use super::sink::{Act, Sink};
 use super::{ACCEPTED, PATIENCE, PREPARING, accepting, start};
 
-#[actix_web::test]
+#[actix::test]
 async fn any_status_can_be_answered_for_a_number_of_requests_and_nothing_is_created() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -31,7 +31,7 @@ async fn any_status_can_be_answered_for_a_number_of_requests_and_nothing_is_crea
     assert!(answer.contains("\r\nLocation: /login\r\n"), "{answer}");
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_delayed_request_is_not_looked_at_while_others_pass() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -47,7 +47,7 @@ async fn a_delayed_request_is_not_looked_at_while_others_pass() {
     assert_eq!(status(controller.address(), job(&sink, "late", "")).await, Some(201));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_lost_answer_leaves_a_job_that_runs() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -63,7 +63,7 @@ async fn a_lost_answer_leaves_a_job_that_runs() {
     controller.wait_until(PATIENCE, |journal| journal.counters.finishes_delivered == 3).await.unwrap();
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn an_answer_that_never_comes_leaves_the_connection_open() {
     let controller = start(accepting());
     let mut sink = Sink::agreeing();
@@ -76,7 +76,7 @@ async fn an_answer_that_never_comes_leaves_the_connection_open() {
     assert_eq!(client.end().await, Ok(()), "the fake frees the connection when its client leaves");
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_reset_differs_from_a_close() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -88,7 +88,7 @@ async fn a_reset_differs_from_a_close() {
     }
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_delayed_request_outlives_its_client() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -104,7 +104,7 @@ fn is_silent(stream: &TcpStream) -> bool {
     matches!(stream.try_read(&mut byte), Err(error) if error.kind() == ErrorKind::WouldBlock)
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_500_says_nothing_about_the_job() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -117,7 +117,7 @@ async fn a_500_says_nothing_about_the_job() {
     assert_eq!(controller.journal().job(0).unwrap().answer, CreateAnswer::ServerError);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn an_orphan_is_recorded_and_never_judged() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -134,7 +134,7 @@ async fn an_orphan_is_recorded_and_never_judged() {
     assert_eq!(journal.pending.jobs, 2);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_controller_that_is_down_refuses_connections_and_comes_back_at_the_same_port() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -149,7 +149,7 @@ async fn a_controller_that_is_down_refuses_connections_and_comes_back_at_the_sam
     assert_eq!(status(controller.address(), job(&sink, "b", "")).await, Some(201));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_reused_connection_is_reset_and_nothing_is_created() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -162,7 +162,7 @@ async fn a_reused_connection_is_reset_and_nothing_is_created() {
     assert_eq!(controller.journal().counters.created, 1);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_skewed_clock_forbids_everybody_and_shows_in_the_date() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -176,7 +176,7 @@ async fn a_skewed_clock_forbids_everybody_and_shows_in_the_date() {
     assert_eq!(status(controller.address(), job(&sink, "a", "")).await, Some(201));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn forgotten_keys_are_a_server_error_for_everybody() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
@@ -186,7 +186,7 @@ async fn forgotten_keys_are_a_server_error_for_everybody() {
     assert_eq!(status(controller.address(), job(&sink, "a", "")).await, Some(201));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_callback_can_come_before_the_201() {
     let controller = start(accepting());
     let (release, released) = std::sync::mpsc::channel::<()>();
@@ -209,7 +209,7 @@ async fn a_callback_can_come_before_the_201() {
     assert_eq!(outcomes, [CallbackOutcome::Delivered { status: 200, swallowed: false }; 3]);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_switch_with_a_probability_holds_for_some() {
     let controller = start(accepting());
     let sink = Sink::agreeing();

@@ -40,7 +40,7 @@ fn recorded_callbacks(part: char) -> Vec<String> {
     requests.map(text).collect()
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_job_is_reported_in_the_recorded_bytes_and_a_refused_finish_comes_again_unchanged() {
     let mut config = accepting();
     config.weights = Weights::only(Verdict::WrongAnswer);
@@ -58,7 +58,7 @@ async fn a_job_is_reported_in_the_recorded_bytes_and_a_refused_finish_comes_agai
     assert_eq!(controller.journal().job(0).unwrap().finishes_delivered, 1);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_302_swallows_the_result_on_a_new_connection_with_the_recorded_bytes() {
     let mut sink = Sink::new(|before, _| if before == 0 { Act::redirect(302, "/landing") } else { Act::status(200) });
     let controller = run(&sink).await;
@@ -73,7 +73,7 @@ async fn a_302_swallows_the_result_on_a_new_connection_with_the_recorded_bytes()
     assert_eq!(sink.rest(), []);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_307_repeats_the_post_with_its_body() {
     let mut sink = Sink::new(|before, _| if before == 0 { Act::redirect(307, "/e2") } else { Act::status(200) });
     let controller = run(&sink).await;
@@ -82,7 +82,7 @@ async fn a_307_repeats_the_post_with_its_body() {
     assert_eq!(finishes(&controller.journal(), 0), [DELIVERED]);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn redirects_without_end_and_redirects_not_to_be_followed_are_failures() {
     let sink = Sink::new(|before, _| if before < 22 { Act::redirect(308, "/again") } else { Act::status(200) });
     let controller = run(&sink).await;
@@ -95,7 +95,7 @@ async fn redirects_without_end_and_redirects_not_to_be_followed_are_failures() {
     assert_eq!(finishes(&controller.journal(), 1), [CallbackOutcome::Refused { status: 302 }, DELIVERED]);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn whatever_is_not_a_complete_2xx_in_time_comes_again() {
     const CUT: &str = "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\npartial";
     let failures: [(fn() -> Act, CallbackOutcome); 7] = [
@@ -117,7 +117,7 @@ async fn whatever_is_not_a_complete_2xx_in_time_comes_again() {
     .await;
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn every_framing_of_a_complete_answer_counts() {
     for answer in [
         "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\n\r\n",
@@ -131,7 +131,7 @@ async fn every_framing_of_a_complete_answer_counts() {
     }
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_connection_is_used_again_until_it_was_idle_for_too_long() {
     let mut config = accepting();
     config.timing.idle_close = Duration::from_secs(3600);
@@ -154,7 +154,7 @@ async fn a_connection_is_used_again_until_it_was_idle_for_too_long() {
     assert_eq!(connections, [2, 3, 4]);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_failed_update_comes_after_the_later_state_and_not_after_the_finish() {
     let controller = start(accepting());
     let mut sink = Sink::new(|before, _| Act::status(if before == 0 { 500 } else { 200 }));
@@ -186,7 +186,7 @@ async fn silent_then_quick(workers: usize, limit: Option<f64>) -> (FakeControlle
     (controller, sinks)
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn one_silent_receiver_holds_up_every_other_unless_there_are_more_workers() {
     let (controller, _sinks) = silent_then_quick(1, Some(0.1)).await;
     let journal = controller.journal();
@@ -200,7 +200,7 @@ async fn one_silent_receiver_holds_up_every_other_unless_there_are_more_workers(
     assert_eq!((order, journal.pending.callbacks_held), (vec![1], 1));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn the_fast_clock_spares_a_callback_in_flight() {
     let (controller, [mut silent, _quick]) = silent_then_quick(2, Some(0.0)).await;
     silent.next().await;
@@ -212,7 +212,7 @@ async fn the_fast_clock_spares_a_callback_in_flight() {
     assert_eq!(silent.rest(), []);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn what_can_never_be_sent_is_tried_for_ever() {
     let controller = start(accepting());
     let sink = Sink::agreeing();

@@ -26,7 +26,7 @@ fn always_200(_: usize) -> u16 {
     200
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_lost_job_tells_its_states_and_no_finish() {
     let (bodies, controller) = reported("", always_200, |switches| switches.job_lost = When::Always.into()).await;
     assert_eq!(bodies, [PREPARING, JUDGING]);
@@ -35,7 +35,7 @@ async fn a_lost_job_tells_its_states_and_no_finish() {
     assert_eq!(bodies, [PREPARING, JUDGING]);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_job_judged_again_starts_its_states_over_and_reports_once() {
     let thrice = Rejudge { runs: 3, differ: true };
     let change = |switches: &mut Switches| switches.job_rejudge = When::Always.with(thrice);
@@ -46,7 +46,7 @@ async fn a_job_judged_again_starts_its_states_over_and_reports_once() {
     assert_eq!(controller.journal().job(0).unwrap().runs, 3);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_job_judged_twice_at_once_interleaves_its_states_and_reports_once() {
     let change = |switches: &mut Switches| switches.job_twice_at_once = When::Always.into();
     let (bodies, controller) = reported("", always_200, change).await;
@@ -54,7 +54,7 @@ async fn a_job_judged_twice_at_once_interleaves_its_states_and_reports_once() {
     assert_eq!(controller.journal().counters.callbacks_dropped, 1);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_second_finish_can_follow_an_acknowledged_one_and_say_the_same_or_not() {
     for differ in [false, true] {
         let duplicate = DuplicateFinish { differ, after: DuplicateAfter::Acknowledged };
@@ -67,7 +67,7 @@ async fn a_second_finish_can_follow_an_acknowledged_one_and_say_the_same_or_not(
     }
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_second_finish_of_one_process_comes_only_after_the_first_failed() {
     let duplicate = DuplicateFinish { differ: true, after: DuplicateAfter::Failed };
     let change = |switches: &mut Switches| switches.cb_dup_finish = When::Always.with(duplicate);
@@ -81,7 +81,7 @@ async fn a_second_finish_of_one_process_comes_only_after_the_first_failed() {
     assert_eq!(controller.journal().counters.callbacks_dropped, 1);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_late_update_follows_the_finish_however_that_one_was_answered() {
     let change = |switches: &mut Switches| switches.cb_late_update = When::Always.into();
     let (bodies, _) = reported("", always_200, change).await;
@@ -91,7 +91,7 @@ async fn a_late_update_follows_the_finish_however_that_one_was_answered() {
     assert_eq!(bodies, [PREPARING, JUDGING, ACCEPTED, JUDGING, ACCEPTED]);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn without_retry_a_failed_callback_is_forgotten() {
     let always_500 = |_| 500;
     let (bodies, controller) = reported("", always_500, |switches| switches.cb_retry = false).await;
@@ -99,7 +99,7 @@ async fn without_retry_a_failed_callback_is_forgotten() {
     assert_eq!(controller.journal().counters.callbacks_failed, 3);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_callback_that_was_sent_and_abandoned_is_sent_again() {
     let change = |switches: &mut Switches| {
         switches.judge_updates = false;
@@ -111,7 +111,7 @@ async fn a_callback_that_was_sent_and_abandoned_is_sent_again() {
     assert_eq!(outcomes, [CallbackOutcome::Aborted, CallbackOutcome::Delivered { status: 200, swallowed: false }]);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn odd_bodies_are_sent_as_asked_for() {
     let case = |time: &str| format!(r#"{{"result":{{"cases":[{{"kind":"Accepted",{time}}}]}}}}"#);
     for (odd, expected) in [
@@ -134,7 +134,7 @@ async fn odd_bodies_are_sent_as_asked_for() {
     assert!(reported("", always_200, change).await.0[2].contains(r#""extraMessage":"a\u0000b""#));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn ten_mebibytes_are_sent_and_one_byte_more_is_not() {
     const LIMIT: usize = 10 * 1024 * 1024;
     for (size, expected) in [(LIMIT, 1), (LIMIT + 1, 0)] {
@@ -150,7 +150,7 @@ async fn ten_mebibytes_are_sent_and_one_byte_more_is_not() {
     }
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_single_judger_takes_jobs_first_in_first_out() {
     let controller = start(accepting());
     controller.set(|switches| switches.judge_parallel = 1);

@@ -61,7 +61,7 @@ async fn create(controller: &FakeController, sink: &Sink, source: &str, count: u
     }
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn three_requests_tell_a_wrong_role_from_a_wrong_secret_and_an_unknown_key() {
     let controller = with_judgers(1, HOUR);
     for (key, expected) in [
@@ -83,7 +83,7 @@ async fn three_requests_tell_a_wrong_role_from_a_wrong_secret_and_an_unknown_key
     assert_eq!(controller.journal().counters.created, 0);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_truthy_constructor_in_the_options_always_gives_500() {
     let (controller, sink) = (with_judgers(1, HOUR), Sink::agreeing());
     for (value, expected) in [("\"x\"", 500), ("\"x\"", 500), ("{}", 500), ("0", 201), ("null", 201)] {
@@ -96,7 +96,7 @@ async fn a_truthy_constructor_in_the_options_always_gives_500() {
     assert!(journal.rejections().all(|record| record.finish_url.ends_with("/a/finish")));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn jobs_wait_until_a_judger_connects_and_start_in_order() {
     let (controller, sink) = (with_judgers(0, HOUR), Sink::agreeing());
     create(&controller, &sink, "// verdict: ac, slow 1s", 3).await;
@@ -111,7 +111,7 @@ async fn jobs_wait_until_a_judger_connects_and_start_in_order() {
     assert_eq!(judgers(&controller, "/status").await, json!(["closed"]));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn the_capacities_of_the_judgers_add_up_to_the_slots() {
     for slots in [2, 64, 100, 1024] {
         let listed = judgers(&with_judgers(slots, HOUR), "/info/maxTaskCount").await;
@@ -119,7 +119,7 @@ async fn the_capacities_of_the_judgers_add_up_to_the_slots() {
     }
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn failed_callbacks_and_the_one_in_flight_are_not_counted_and_reports_lag() {
     let controller = with_judgers(1, HOUR);
     let mut sink = Sink::new(|before, _| if before == 0 { Act::status(503) } else { Act::Hang });
@@ -129,7 +129,7 @@ async fn failed_callbacks_and_the_one_in_flight_are_not_counted_and_reports_lag(
     assert_eq!(judgers(&controller, "/report/judge/total").await, json!([0]));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn dead_judgers_stay_online_and_their_jobs_counted_after_a_restart_with_the_same_id() {
     let (controller, sink) = (with_judgers(1, Duration::from_millis(5)), Sink::agreeing());
     create(&controller, &sink, LONG, 1).await;
@@ -142,7 +142,7 @@ async fn dead_judgers_stay_online_and_their_jobs_counted_after_a_restart_with_th
     assert_eq!(judgers(&controller, "/status").await, json!(["closed", "online", "online"]));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_broken_judger_gets_every_job_while_the_others_work() {
     let (controller, sink) = (with_judgers(4, HOUR), Sink::agreeing());
     controller.set(|switches| switches.judge_broken = 1);
@@ -153,7 +153,7 @@ async fn a_broken_judger_gets_every_job_while_the_others_work() {
     assert_eq!(journal.callbacks_of(7).map(|record| record.body.contains("SystemError")).collect::<Vec<_>>(), [true]);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_flush_loses_queued_and_running_jobs_with_or_without_the_keys() {
     let (controller, sink) = (with_judgers(1, HOUR), Sink::agreeing());
     create(&controller, &sink, LONG, 2).await;

@@ -23,7 +23,7 @@ async fn with_a_long_job(sink: &mut Sink) -> FakeController {
     controller
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn what_a_judger_held_is_judged_again_from_the_start() {
     let mut sink = Sink::agreeing();
     let controller = with_a_long_job(&mut sink).await;
@@ -35,7 +35,7 @@ async fn what_a_judger_held_is_judged_again_from_the_start() {
     assert_eq!((journal.counters.restarts, journal.job(0).unwrap().runs), (1, 2));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_new_process_with_the_old_id_never_judges_again_what_was_held() {
     let mut sink = Sink::agreeing();
     let controller = with_a_long_job(&mut sink).await;
@@ -47,7 +47,7 @@ async fn a_new_process_with_the_old_id_never_judges_again_what_was_held() {
     assert_eq!((journal.job(0).unwrap().runs, journal.pending.runs_held, journal.pending.jobs), (1, 0, 1));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_callback_in_flight_is_sent_again_after_a_restart() {
     let controller = start(accepting());
     controller.set(|switches| switches.judge_updates = false);
@@ -61,7 +61,7 @@ async fn a_callback_in_flight_is_sent_again_after_a_restart() {
     assert_eq!(controller.journal().callbacks().count(), 2, "the interrupted attempt has arrived too");
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn callbacks_that_wait_survive_a_restart() {
     let mut config = accepting();
     // What hangs does not come again within this test, so that only what waited is seen.
@@ -75,7 +75,7 @@ async fn callbacks_that_wait_survive_a_restart() {
     assert_eq!(bodies, [JUDGING, ACCEPTED]);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_flush_forgets_jobs_and_keys() {
     let mut sink = Sink::agreeing();
     let controller = with_a_long_job(&mut sink).await;
@@ -88,7 +88,7 @@ async fn a_flush_forgets_jobs_and_keys() {
     assert_eq!(status(controller.address(), job(&sink, "b", "")).await, Some(201));
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_fake_on_its_own_thread_is_steered_from_here_and_ends_when_dropped() {
     let controller = FakeController::spawn_thread(accepting()).unwrap();
     let address = controller.address();
@@ -102,7 +102,7 @@ async fn a_fake_on_its_own_thread_is_steered_from_here_and_ends_when_dropped() {
     assert!(TcpStream::connect(address).await.is_err());
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn what_does_not_happen_in_time_is_reported_with_the_counters() {
     let controller = start(accepting());
     let error = controller.wait_until(Duration::ZERO, |journal| journal.counters.created == 1).await.unwrap_err();

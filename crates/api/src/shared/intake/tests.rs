@@ -113,7 +113,7 @@ async fn load(rate: u32, request: impl AsyncFn(u32) -> bool) -> usize {
     100 * outcomes.iter().filter(|has_succeeded| **has_succeeded).count() / outcomes.len()
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn no_statement_times_out_at_a_step_of_load() {
     pause();
     for (server, count) in SERVERS.into_iter().flat_map(|server| [(server, 1), (server, 2)]) {
@@ -139,7 +139,7 @@ enum Flood {
 }
 
 /// The modest sender asks for 70 rows a second of its share of 100.
-#[actix_web::test]
+#[actix::test]
 async fn less_than_a_fair_share_gets_in() {
     pause();
     let mut unfair = Vec::new();
@@ -176,7 +176,7 @@ async fn less_than_a_fair_share_gets_in() {
 }
 
 /// The server stores 800 rows a second. A batch of 300 takes most of its time limit, and one of 500 times out.
-#[actix_web::test]
+#[actix::test]
 async fn batches_leave_the_other_connections_in_use() {
     pause();
     for rows in [300, 500] {
@@ -189,7 +189,7 @@ async fn batches_leave_the_other_connections_in_use() {
     }
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn modest_batches_get_in_beside_a_flood() {
     pause();
     for server in SERVERS {
@@ -210,7 +210,7 @@ async fn rare_batches(replica: &Replica, rows: usize) -> Vec<bool> {
 }
 
 /// The flood's batches take 1.5 s each, and those of the modest tenant 1 s.
-#[actix_web::test]
+#[actix::test]
 async fn rare_batches_get_in_beside_two_floods() {
     pause();
     let replica = Replica::start(&Database::new(SERVERS[1]));
@@ -221,7 +221,7 @@ async fn rare_batches_get_in_beside_two_floods() {
     assert_eq!(stored, [true; 4]);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_timed_out_batch_keeps_out_no_other_tenant() {
     pause();
     let replica = Replica::start(&Database::new(SERVERS[0]));
@@ -231,7 +231,7 @@ async fn a_timed_out_batch_keeps_out_no_other_tenant() {
     assert!(replica.stores("b", "", 300).await);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_panic_fails_only_its_request() {
     pause();
     let replica = Replica::start(&Database::new(SERVERS[0]));
@@ -240,7 +240,7 @@ async fn a_panic_fails_only_its_request() {
     assert!(replica.registry.snapshot()[0].last_failure.is_none());
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn timeouts_are_no_failure_of_the_actor() {
     pause();
     let replica = Replica::start(&Database::new(Server { row_ms: 60_000, ..SERVERS[0] }));
@@ -250,7 +250,7 @@ async fn timeouts_are_no_failure_of_the_actor() {
     assert!(METRICS.actor_pass_errors_total.with_label_values(&[NAME]).get() > 0);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn a_requested_restart_and_a_drain_refuse_nothing() {
     pause();
     let replica = Replica::start(&Database::new(SERVERS[1]));
@@ -264,7 +264,7 @@ async fn a_requested_restart_and_a_drain_refuse_nothing() {
     assert_eq!(replica.registry.snapshot()[0].restarts, 1);
 }
 
-#[actix_web::test]
+#[actix::test]
 async fn it_restarts_until_it_has_failed_six_times() {
     use InjectedFault::{Hang, Panic, Stop};
     pause();
