@@ -19,7 +19,12 @@ fn a_new_user_is_shown_what_to_do_and_a_mistake_is_named_by_its_label() {
         until(&dashboard.app.database.client, "select name from lanes where in_flight_cap = 7", "default").await;
 
         dashboard.go("").await;
-        dashboard.check("first-steps").await;
+        for width in [390, 1280] {
+            browser.size(width, 900).await;
+            dashboard.check(&format!("first-steps-{width}")).await;
+            let top = "return document.querySelector('#first-steps').getBoundingClientRect().top < 200";
+            assert_eq!(browser.run(top).await, true, "{width}");
+        }
         browser.press("#first-steps a").await;
         browser.until("document.activeElement.name === 'zip'").await;
         dashboard.go("submissions").await;
