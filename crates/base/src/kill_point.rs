@@ -25,7 +25,7 @@ pub enum KillPoint {
     Recorded,
     /// A callback is found authentic, and not applied.
     Verified,
-    /// A verdict and its counters are written, and not committed.
+    /// A verdict is decided in a transaction that is not yet committed.
     Applying,
     /// A verdict is committed, and its callback not answered.
     Applied,

@@ -18,7 +18,8 @@ pub const EXIT_THREAD_STUCK: i32 = 71;
 pub enum Escalation {
     /// The registry's hook is called; in production it ends the process. For boundaries without which the service is of no use.
     EndProcess,
-    /// The actor restarts at most once a minute and is shown as failing. For clean-up and repair, which do not justify an exit.
+    /// The actor is shown as failing, and waits up to a minute before each restart. For clean-up and repair, which do
+    /// not justify an exit.
     BackOffToAMinute,
 }
 

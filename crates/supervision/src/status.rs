@@ -16,7 +16,7 @@ pub enum ActorState {
     Running,
     /// It failed and waits to be restarted.
     BackingOff,
-    /// It failed more often than its policy allows and restarts at most once a minute, until it is healthy again.
+    /// It failed more often than its policy allows and waits up to a minute to restart, until it is healthy again.
     Failing,
     /// It finishes its current work and starts no new pass.
     Draining,
