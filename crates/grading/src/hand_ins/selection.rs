@@ -16,7 +16,8 @@ const GROUP_DIGITS_MAX: usize = 2;
 #[derive(Debug, thiserror::Error)]
 pub enum SelectionError {
     #[error(
-        "the zip is no download from Moodle, Canvas or Blackboard. It needs paths such as {:?}, all in one folder",
+        "this zip doesn't look like a download from Moodle, Canvas or Blackboard, which has paths such as {:?}. To \
+         grade files that you collected yourself, use `judge-relay submissions submit`",
         Platform::Moodle.example()
     )]
     NoPlatform,

@@ -174,7 +174,7 @@ async fn bad_input_is_named() {
     assert_eq!(post(&site, "p/gradings", &form).await.paths(), ["query course_id"]);
     for (zip, rule) in [
         (download[..60].to_vec(), "cut short"),
-        (zip_of(&[("1.in", "")]), "no download from Moodle"),
+        (zip_of(&[("1.in", "")]), "look like a download from Moodle"),
         (zip_of(&[("ann_101_9001_a.pdf", "")]), "skipped hand-ins.zip/ann_101_9001_a.pdf"),
     ] {
         let line = last_event(&site, ROUTE, &[("hand_ins", &zip)]).await;
