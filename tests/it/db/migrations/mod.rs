@@ -106,7 +106,7 @@ async fn the_log_and_the_status_name_the_holder_of_the_lock() {
     until_contains(&line, async || service.log()).await;
     let blocker = format!("process {pid} (pg_dump, role postgres)");
     let status = until_contains(&blocker, async || service.get("/v1/status", ADMIN_TOKEN).await.text).await;
-    assert!(status.contains("migration 2026-12-28-") && !status.contains("\"postgres_"), "{status}");
+    assert!(status.contains("Migration 2026-12-28-") && !status.contains("\"postgres_"), "{status}");
     // The command's statements need the pending migrations.
     until_contains(&blocker, async || String::from_utf8(run_on(url, &["status"]).stdout).unwrap()).await;
     let metrics = async || service.get("/metrics", ADMIN_TOKEN).await.text;

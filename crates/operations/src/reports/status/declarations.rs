@@ -156,7 +156,7 @@ impl NoticeCode {
                  it's waiting for.",
             ],
             Migrating => [
-                "the database hasn't been fully migrated yet",
+                "the database hasn't been fully migrated",
                 "Check the replica's log to see whether a migration is running, waiting or failing. If you've set \
                  JUDGE_RELAY_MIGRATE=false, run `judge-relay migrate`.",
             ],
