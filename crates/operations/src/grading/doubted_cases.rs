@@ -2,14 +2,16 @@
 //! only after the feedback and the gradebook have been written.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 use judge_relay_grading::grades::warning::Warning;
-use judge_relay_judging::job::result::{Difference, Excerpt};
+use judge_relay_judging::job::result::{Difference, Excerpt, Explanation};
 use serde::Serialize;
 use utoipa::ToSchema;
-use uuid::Uuid;
 
+use super::options::Progress;
 use super::report::Report;
+use super::run::Run;
 use super::verdicts;
 use crate::common::retry::operate_again;
 use crate::problems::cases::{self, ProblemCase};
@@ -18,6 +20,7 @@ use crate::reports::submissions::details::Details;
 use crate::{OperationError, Outcome, Session};
 
 const CASES_MAX: usize = 3;
+const UNREADABLE: &str = "the cases in doubt couldn't be read, so this report doesn't show them. Grade again to retry";
 
 /// A case that may be wrong.
 #[derive(Serialize, ToSchema)]
@@ -41,9 +44,19 @@ pub struct CommonOutput {
     total: usize,
 }
 
-pub(super) async fn read(session: Session<'_>, report: &Report) -> Outcome<Vec<DoubtedCase>> {
+/// The grades don't depend on these cases, so a failure is only a warning.
+pub(super) async fn read(run: &Run<'_>, report: &Report) -> Vec<DoubtedCase> {
+    try_read(run.session, report).await.unwrap_or_else(|error| {
+        log::warn!("a grading can't read its doubted cases: {error:?}");
+        run.report(Progress::Warning(UNREADABLE.to_owned()));
+        Vec::new()
+    })
+}
+
+async fn try_read(session: Session<'_>, report: &Report) -> Outcome<Vec<DoubtedCase>> {
     let Some(version_id) = report.problem.version_id else { return Ok(Vec::new()) };
     let mut doubted: Vec<DoubtedCase> = Vec::new();
+    let mut explanations = BTreeMap::new();
     for warning in &report.warnings {
         let (numbers, model) = match warning {
             Warning::ModelIsWrong { model, cases }
@@ -73,25 +86,28 @@ pub(super) async fn read(session: Session<'_>, report: &Report) -> Outcome<Vec<D
                 Some(model) => Vec::from_iter(model.submission_id),
                 None => flagged.filter(|one| one.cases_not_passed().any(|n| n == number)).map(|one| one.id).collect(),
             };
-            let printed = common_output(session, &submissions, number).await?;
+            for id in &submissions {
+                if let Entry::Vacant(unread) = explanations.entry(*id) {
+                    unread.insert(Details::for_operators(&verdicts::read_report(session, *id).await?).explanations);
+                }
+            }
+            let printed = common_output(submissions.iter().flat_map(|id| &explanations[id]), number);
             doubted.push(DoubtedCase { case, model: model.map(|model| model.path.clone()), printed });
         }
     }
     Ok(doubted)
 }
 
-async fn common_output(session: Session<'_>, submissions: &[Uuid], number: usize) -> Outcome<Option<CommonOutput>> {
+fn common_output<'a>(explanations: impl Iterator<Item = &'a Explanation>, number: usize) -> Option<CommonOutput> {
     let mut outputs = BTreeMap::new();
     let mut total = 0;
-    for id in submissions {
-        let explanations = Details::for_operators(&verdicts::read_report(session, *id).await?).explanations;
-        let Some(explanation) = explanations.into_iter().find(|one| one.case == number) else { continue };
-        let Some(output) = explanation.output else { continue };
-        let difference = explanation.difference;
+    for explanation in explanations.filter(|one| one.case == number) {
+        let Some(output) = explanation.output.clone() else { continue };
+        let difference = explanation.difference.clone();
         // Long outputs may only differ after their excerpts.
         let key = (output.text.trim_end().to_owned(), difference.as_ref().map(|at| (at.line, at.received.clone())));
         outputs.entry(key).or_insert(CommonOutput { output, difference, count: 0, total: 0 }).count += 1;
         total += 1;
     }
-    Ok(outputs.into_values().max_by_key(|common| common.count).map(|common| CommonOutput { total, ..common }))
+    outputs.into_values().max_by_key(|common| common.count).map(|common| CommonOutput { total, ..common })
 }

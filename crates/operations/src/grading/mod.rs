@@ -91,7 +91,7 @@ pub async fn grade(
     let graded = Vec::from_iter(judged.graded.iter().map(|one| one.id));
     again(async || sources::record_graded(session.pool, &graded).await).await?;
     let report = Report::of(run, download, layout, gradebook, snapshot, namesakes);
-    Ok(Some(Report { doubted_cases: doubted_cases::read(session, &report).await?, ..report }))
+    Ok(Some(Report { doubted_cases: doubted_cases::read(run, &report).await, ..report }))
 }
 
 /// The audit log gets its entry before the first submission, because a grading may be stopped at any time.

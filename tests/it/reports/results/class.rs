@@ -181,6 +181,16 @@ async fn a_wrong_case_is_named(site: &TestApp<Processes>) {
     for secret in ["hidden", "400400", "700700", "800800"] {
         assert!(!files_of(&report).contains(secret), "{secret}");
     }
+
+    let damage = format!(
+        "update problem_file_chunks set content = '' where file_id in
+         (select file_id from problem_version_files join problem_versions v on v.id = version_id where problem_id = '{}')",
+        class.id
+    );
+    site.database.execute(&damage).await;
+    let report = class.grade(&download("a.py", &programs), "").await;
+    assert_eq!(json!([column(&report, "grade"), report["doubted_cases"]]), json!([vec![5.0; 10], []]));
+    assert!(report["warnings"].to_string().contains("the cases in doubt couldn't be read"), "{report}");
 }
 
 async fn a_hard_case_is_not_blamed(site: &TestApp<Processes>) {
