@@ -5,10 +5,11 @@ use judge_relay_api::Api;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::query::Parameters;
 use judge_relay_operations::problems::report;
+use judge_relay_store::reports::names::NameKind;
+use judge_relay_store::reports::search::choices;
 use serde_json::json;
 use url::form_urlencoded::byte_serialize;
 
-use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 
@@ -33,13 +34,11 @@ pub(crate) async fn places(api: &web::Data<Api>, request: &HttpRequest) -> Resul
             &format!("problems/{}", problem.id),
         ));
     }
-    let scopes = chooser::scopes(&context).await;
-    for (group, scopes) in [(L::Course, scopes.courses), (L::Contest, scopes.contests)] {
-        let matching = scopes.iter().filter(|scope| {
-            let names = format!("{} {}", scope.id, scope.name.as_deref().unwrap_or_default()).to_lowercase();
-            text.to_lowercase().split_whitespace().all(|word| names.contains(word))
-        });
-        for scope in matching.take(OFFERED_MAX.into()) {
+    let (pool, tenant) = (&api.pool, &context.caller.tenant);
+    let courses = api.store(choices::matching_courses(pool, tenant, &text, OFFERED_MAX.into())).await?;
+    let contests = api.store(choices::matching(pool, tenant, NameKind::Contest, &text, OFFERED_MAX.into())).await?;
+    for (group, scopes) in [(L::Course, courses), (L::Contest, contests)] {
+        for scope in scopes {
             let address =
                 format!("results?{}_id={}", scope.kind, String::from_iter(byte_serialize(scope.id.as_bytes())));
             places.push(place(group, &scope.id, scope.name.as_deref(), &address));

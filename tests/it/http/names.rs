@@ -6,6 +6,7 @@ use super::operators::{OPERATOR, scene};
 use super::{ADMIN, CLIENT, token_row};
 use crate::harness::app::{ApiOnly, TestApp};
 use crate::harness::database::{connect, rows};
+use crate::harness::problems::{upload_zip, zip_of_pairs};
 use crate::harness::socket::session_of;
 
 /// Parks `run-1` of Łukasz Øre, `run-2` of a user whose name is a formula, and `run-3`, on which another actor gave up.
@@ -147,6 +148,24 @@ async fn a_field_offers_the_tenants_ids_by_words_of_their_names() {
         ("stranger", "kind=problem&q=sum", json!([])),
     ] {
         assert_eq!(scene.page(&session_of(token), &format!("choices?{query}")).await.json(), expected, "{query}");
+    }
+}
+
+#[actix::test]
+async fn the_palette_finds_all_of_the_tenants_places_and_no_others() {
+    let (scene, _) = with_three_parked().await;
+    token_row(&scene.pool, "stranger", "other", "viewer").await.unwrap();
+    upload_zip(&scene.pool, "judge", "winter-sum", &zip_of_pairs(&[("1", "1")]), Default::default()).await.unwrap();
+    // The first two rows are too old for the lists of courses and contests, and sort after all others.
+    let scopes = "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, course_id, contest_id)
+                  select lpad(n::text, 32, '0')::uuid, 'judge', 'more' || n, sha256(''), 'u2', 'p', 'default',
+                      case when n % 2 = 0 then scope end, case when n % 2 = 1 then scope end
+                  from generate_series(1, 1100) n, concat(case when n <= 2 then 'winter-' else 'a' end, n) scope";
+    rows(&scene.database.client, scopes).await;
+    while judge_relay_store::reports::search::index::step(&scene.pool).await.unwrap() {}
+    for (token, expected) in [(OPERATOR, &["winter-sum", "winter-2", "winter-1"][..]), ("stranger", &[])] {
+        let places = scene.page(&session_of(token), "places?q=Winter").await.json();
+        assert_eq!(Vec::from_iter(places.as_array().unwrap().iter().map(|place| &place["text"])), expected);
     }
 }
 

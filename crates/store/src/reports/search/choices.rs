@@ -3,6 +3,7 @@
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::RunQueryDsl;
 
+use super::fold;
 use super::words::{named, words_for_list, words_of};
 use crate::db::sql::{Sql, row, sql, sql_file};
 use crate::reports::names::NameKind;
@@ -79,13 +80,22 @@ pub struct Scopes {
 pub async fn scopes(pool: &Pool, tenant: &str) -> StoreResult<Scopes> {
     let mut connection = pool.get().await?;
     Ok(Scopes {
-        contests: scopes_in(tenant, "contest", sql!("contest_id")).load(&mut connection).await?,
-        courses: scopes_in(tenant, "course", sql!("course_id")).load(&mut connection).await?,
+        contests: scopes_in(tenant, "contest", sql!("contest_id"), SCOPES_MAX).load(&mut connection).await?,
+        courses: scopes_in(tenant, "course", sql!("course_id"), SCOPES_MAX).load(&mut connection).await?,
     })
 }
 
-fn scopes_in<'a>(tenant: &'a str, kind: &'a str, column: Sql<'a>) -> Sql<'a> {
-    sql_file!("scopes.sql", tenant, kind, column, probes_max = SCOPES_MAX)
+/// Up to `limit` courses whose ID contains all words of a text, newest first. Courses aren't in the index of names, so
+/// this costs one probe for each of the tenant's courses.
+pub async fn matching_courses(pool: &Pool, tenant: &str, text: &str, limit: usize) -> StoreResult<Vec<Choice>> {
+    let words = words_of(Some(text));
+    let all: Vec<Choice> =
+        scopes_in(tenant, "course", sql!("course_id"), i64::MAX).load(&mut pool.get().await?).await?;
+    Ok(all.into_iter().filter(|one| words.iter().all(|word| fold(&one.id).contains(word))).take(limit).collect())
+}
+
+fn scopes_in<'a>(tenant: &'a str, kind: &'a str, column: Sql<'a>, probes_max: i64) -> Sql<'a> {
+    sql_file!("scopes.sql", tenant, kind, column, probes_max)
 }
 
 /// The languages that the tenant has used.
