@@ -58,7 +58,11 @@ pub(super) async fn read(
         };
         let Some((before, after)) = small_file(old, &old_data).zip(small_file(new, &new_data)) else { continue };
         let (before, after) = (old_data.beginning(session, before).await?, new_data.beginning(session, after).await?);
-        files.push(ChangedFile { change: index, lines: between(&before.text, &after.text) });
+        let lines = between(&before.text, &after.text);
+        // Files that differ only in invalid UTF-8 have the same text.
+        if !lines.is_empty() {
+            files.push(ChangedFile { change: index, lines });
+        }
         if files.len() == FILES_MAX {
             break;
         }

@@ -14,7 +14,7 @@ const ONE: &[(&str, &str)] = &[("b.in", "1"), ("b.out", "1")];
 const TWO: &[(&str, &str)] = &[("a.in", "2"), ("a.out", "2"), ("b.in", "1"), ("b.out", "1")];
 const OPTIONS: &str = "--time-limit-ms 900 --comparison icpc --arguments case_sensitive --time-factors py=3";
 
-fn upload(database: &TestDatabase, files: &[(&str, &str)], options: &str) -> Value {
+fn upload(database: &TestDatabase, files: &[(&str, impl AsRef<[u8]>)], options: &str) -> Value {
     let zip = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&zip, zip_of(files)).unwrap();
     command(database, &format!("problems upload p {} {options}", zip.path().display()))
@@ -60,6 +60,10 @@ async fn a_dry_run_shows_every_change() {
         assert_eq!(done[field], preview[field]);
     }
     assert_eq!(changes(&command(&database, "problems show p")), expected);
+
+    upload(&database, &[("b.in", b"1"), ("b.out", b"\xfe")], "");
+    let not_text = upload(&database, &[("b.in", b"1"), ("b.out", b"\xff")], "--dry-run");
+    assert_eq!((changes(&not_text).len(), &not_text["changed_files"]), (1, &Value::Null));
 }
 
 #[tokio::test]
