@@ -6,6 +6,7 @@ use chrono::{DateTime, SecondsFormat, TimeDelta, Timelike, Utc};
 use judge_relay_api::query::time_of;
 use judge_relay_operations::common::phrase::Phrase;
 pub(super) use judge_relay_operations::common::phrase::number;
+use judge_relay_operations::problems::report;
 use judge_relay_operations::reports::status::StatusText;
 use judge_relay_protocol::Verdict;
 use judge_relay_store::reports::selection::Count;
@@ -204,12 +205,19 @@ pub(super) fn empty_list(context: &PageContext, none: L, no_match: L) -> Markup 
     empty(context, if context.is_filtered() { no_match } else { none })
 }
 
-/// The same for a list that submissions fill. A new installation is told what to do first.
-pub(super) fn no_submissions(context: &PageContext, none: L, no_match: L) -> Markup {
-    html! { @if context.is_filtered() { (empty(context, no_match)) } @else { p.empty {
+/// The same for a list that submissions fill. Operators are told what to do next.
+pub(super) async fn no_submissions(context: &PageContext, none: L, no_match: L) -> Markup {
+    if context.is_filtered() {
+        return empty(context, no_match);
+    }
+    let (fragment, next_step) = match report::list(context.api.session(&context.caller), "", None, 1).await {
+        Ok(problems) if problems.items.is_empty() => ("#upload", L::UploadFirst),
+        _ => ("", L::OpenProblemFirst),
+    };
+    html! { p.empty {
         (context.label(none)) " "
-        @if context.may_operate() { a href=(context.to("problems")) { (context.label(L::UploadFirst)) } }
-    } } }
+        @if context.may_operate() { a href={ (context.to("problems")) (fragment) } { (context.label(next_step)) } }
+    } }
 }
 
 /// Links to older rows and back to the newest.

@@ -154,6 +154,7 @@ fn a_teacher_corrects_a_wrong_case_in_one_tab() {
             browser.write("#correction [name=zip]", &file("corrected.zip")).await;
             browser.press("#correction button").await;
             assert_eq!(texts("dialog :is(dd, del, ins)").await, "twice|corrected.zip|101|100");
+            browser.until("/B → \\d+ B/.test(document.querySelector('dialog li:has(ins)').innerText)").await;
             browser.press("dialog button[value=yes]").await;
             browser.until("document.querySelector('#grades:focus [name=rejudge]')").await;
             assert_eq!(browser.run("return document.querySelectorAll('#grades-table th').length").await, 2);

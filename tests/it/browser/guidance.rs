@@ -2,6 +2,7 @@
 
 use super::{json, on_dashboard};
 use crate::harness::database::until;
+use crate::harness::problems::{upload_zip, zip_of_pairs};
 
 const MARKED: &str = "[...document.querySelectorAll('[aria-invalid=true]')].map((field) => field.name)";
 
@@ -17,6 +18,20 @@ fn a_new_user_is_shown_what_to_do_and_a_mistake_is_named_by_its_label() {
         browser.until("/Cap\\s+7/.test(document.querySelector('dialog')?.innerText)").await;
         browser.press("dialog button[value=yes]").await;
         until(&dashboard.app.database.client, "select name from lanes where in_flight_cap = 7", "default").await;
+        // Saving one field leaves alone what someone else has changed since, even in a field that was typed in.
+        browser.until("document.querySelector('[form=lane-default][name=in_flight_cap]').defaultValue === '7'").await;
+        browser.write("[form=lane-default][name=weight]", "0\n").await;
+        browser.press("dialog button.plain").await;
+        dashboard.app.database.execute("update lanes set in_flight_cap = 9, weight = 3 where name = 'default'").await;
+        browser
+            .until("[...document.querySelectorAll('[form=lane-default]')].map((one) => one.value).join() === '3,9,0'")
+            .await;
+        browser.write("[form=lane-default][name=reserve]", "\u{e009}a\u{e000}01\n").await;
+        browser.until("document.querySelector('dialog dl')?.textContent === 'Reserve01'").await;
+        dashboard.app.database.execute("update lanes set in_flight_cap = 8 where name = 'default'").await;
+        browser.press("dialog button[value=yes]").await;
+        let lane = "select weight, in_flight_cap, reserve from lanes where name = 'default'";
+        until(&dashboard.app.database.client, lane, "3 8 1").await;
 
         dashboard.go("").await;
         for width in [390, 1280] {
@@ -29,6 +44,10 @@ fn a_new_user_is_shown_what_to_do_and_a_mistake_is_named_by_its_label() {
         browser.until("document.activeElement.name === 'zip'").await;
         dashboard.go("submissions").await;
         browser.until_it_says("Upload a problem first").await;
+        let zip = zip_of_pairs(&[("1", "1")]);
+        upload_zip(&dashboard.app.database.pool, "default", "sum", &zip, Default::default()).await.unwrap();
+        dashboard.go("submissions").await;
+        browser.until_it_says("Open a problem to submit").await;
         dashboard.go("submissions?user_id=ann").await;
         browser.until_it_says("remove a filter").await;
 

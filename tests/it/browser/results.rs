@@ -85,6 +85,9 @@ async fn from_the_table_to_a_case() {
     dashboard.check_in_all_views(&pages.map(|(name, page)| (name, page.to_owned()))).await;
 
     // Cy's only submission is in this course. The page is now in Chinese, and as wide as a phone.
+    dashboard.open_form("results?course_id=cs1").await;
+    browser.write("#erasure [name=user_id]", "cY\n").await;
+    browser.until_it_says("此编号没有可删除的数据").await;
     dashboard.open_form("results?course_id=cs1&user_id=cy").await;
     browser.press("#erasure button").await;
     browser.write("dialog [name=typed_id]", "c").await;

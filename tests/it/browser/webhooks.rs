@@ -94,7 +94,6 @@ async fn an_administrator_creates_tests_enables_repeats_and_deletes_an_endpoint(
     browser.until_it_says("whsec_").await;
 
     dashboard.go("webhooks/backend").await;
-    browser.press("[name=event_types][value='*']:checked").await;
     browser.press("[name=event_types][value=SubmissionJudged]").await;
     browser.write("[name=event_types][data-kind=list]", "Other").await;
     confirm("data-method=PATCH").await;
@@ -104,10 +103,18 @@ async fn an_administrator_creates_tests_enables_repeats_and_deletes_an_endpoint(
     assert_eq!(dashboard.read("/v1/admin/webhooks/backend").await["event_types"], json!(["SubmissionJudged", "Other"]));
     // The custom name now has a box, so another change keeps it.
     dashboard.go("webhooks/backend").await;
+    let sends = async |types: &str| {
+        browser.press("form[data-method=PATCH] button").await;
+        browser
+            .until(&format!("document.querySelector('dialog dl > :last-child dd')?.textContent === '{types}'"))
+            .await;
+        browser.press("dialog button.plain").await;
+    };
+    sends("SubmissionJudged, Other").await;
     browser.press("[name=event_types][value='*']").await;
-    browser.press("form[data-method=PATCH] button").await;
-    browser.until_it_says("*, SubmissionJudged, Other").await;
-    browser.press("dialog button.plain").await;
+    sends("All events except the start of judging").await;
+    browser.write("[name=event_types][data-kind=list]", "Third").await;
+    browser.until("!document.querySelector('[name=event_types]:checked')").await;
     confirm("data-url$=':test'").await;
     receiver.answer(204).await;
     browser.until_it_says("The test event was delivered.").await;

@@ -71,9 +71,9 @@ async function execute(form, body) {
 }
 
 /** @param {string} secret */
-function revealSecret(secret) {
+function revealSecret(secret, title = words.once) {
   const copy = make("button", { type: "button", "data-copy": secret }, words.copy);
-  return ask(words.once, [make("p", { class: "code secret" }, secret)], words.close, copy);
+  return ask(title, [make("p", { class: "code secret" }, secret)], words.close, copy);
 }
 
 /**
@@ -83,12 +83,20 @@ function revealSecret(secret) {
 async function act(form, button) {
   const body = bodyOf(form);
   if (form.dataset.withChosen !== undefined && !main.querySelector("[data-chosen]:checked")) return toast(words.choose);
+  const { onlyChanges: nothingChanged } = form.dataset;
+  // A field that was typed in ignores live updates until it's reset, and its old value would look like a change.
+  const endEditing = () => (nothingChanged ? form.reset() : undefined);
+  if (nothingChanged && !Object.keys(body).length) {
+    endEditing();
+    return toast(nothingChanged);
+  }
   const title = form.dataset.confirm ? await confirmAction(form, button, body) : button.textContent;
-  if (!title) return;
+  if (!title) return endEditing();
   if (form.dataset.uploading) toast(form.dataset.uploading);
   const { done, refused } = await execute(form, body);
   typedReasons.delete(form);
-  if (form.dataset.reveal) await revealSecret(String(done[form.dataset.reveal]));
+  endEditing();
+  if (form.dataset.reveal) await revealSecret(String(done[form.dataset.reveal]), form.dataset.revealTitle);
   // Those of a submission are objects, and its page lists them.
   /** @type {string[]} */
   const warnings = (done.warnings ?? []).filter((/** @type {unknown} */ warning) => typeof warning === "string");
@@ -97,7 +105,7 @@ async function act(form, button) {
   // The confirmation of an upload has shown them, and the section of a verification will.
   const areShown = form.dataset.uploading || "checker_only" in done;
   if (warnings.length && !areShown) await ask(`${title}: ${words.done}`, paragraphs);
-  if (form.dataset.uploading) await compileChecker(form, done);
+  if (form.dataset.uploading) await compileChecker(form, done).then(() => toast(""));
   if (form.dataset.then) {
     // The tenant follows the id, if another one was named.
     const [place, query] = form.dataset.then.split("?");

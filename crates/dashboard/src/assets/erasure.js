@@ -1,5 +1,12 @@
 // Erases a user: a preview, a confirmation that requires the user's ID, and then requests until nothing is left.
 
+/** @param {ApiObject[] | undefined} scopes Each gets its ID under the heading of its kind: course or contest. */
+function tableOfScopes(scopes) {
+  return tableOf(
+    scopes?.map(({ kind, id, submissions, expired }) => ({ [kind]: id, submissions, expired: expired || null })),
+  );
+}
+
 /**
  * @param {HTMLFormElement} form
  * @param {RequestBody} body
@@ -9,7 +16,7 @@ async function confirmErasure(form, body) {
   const preview = await callApi(form, { ...body, dry_run: "true" });
   const { found, submissions, expired, shadows_and_runs, scopes, other_scopes, similar_users, warning } = preview;
   const others = similar_users.length ? [make("p", {}, similar), tableOf(similar_users)] : [];
-  if (!found) return void (await ask(notFound, [valuesOf(form), tableOf(other_scopes), ...others]));
+  if (!found) return void (await ask(notFound, [valuesOf(form), tableOfScopes(other_scopes), ...others]));
 
   const userId = JSON.parse(String(body.user_id));
   const typed = make("input", { name: "typed_id", autocomplete: "off" });
@@ -20,8 +27,8 @@ async function confirmErasure(form, body) {
   const content = [
     make("p", {}, effect),
     valuesOf(form),
-    tableOf([{ submissions, expired, shadows_and_runs }]),
-    tableOf(scopes),
+    tableOf([{ submissions, expired: expired || null, shadows_and_runs: shadows_and_runs || null }]),
+    tableOfScopes(scopes),
     make("p", {}, apiText(warning ?? "")),
     ...others,
     make("label", {}, make("span", {}, fill(typeId, userId)), typed),

@@ -20,13 +20,14 @@ function defaultOf(field) {
  * @param {Field} field
  */
 function textOf(field) {
+  if (field.form?.dataset.onlyChanges && field.value === (field.getAttribute("value") ?? "")) return undefined;
   if (field.dataset.kind === "verbatim") return JSON.stringify(field.value);
   const value = field.value.trim() || defaultOf(field);
   if (value === "") return field.dataset.empty;
   if (field.dataset.kind === "mib") return String(Number(value) * 2 ** 20);
   if (field.dataset.kind === "json") return value;
   if (field.dataset.kind === "list") return JSON.stringify(value.split(/\s*[,，]\s*/).filter(Boolean));
-  if (field.dataset.kind === "number" && /^-?\d+$/.test(value)) return value;
+  if (field.dataset.kind === "number" && /^-?\d+$/.test(value)) return String(BigInt(value));
   return JSON.stringify(field.dataset.kind === "time" ? localToUtc(value) : value);
 }
 
@@ -40,6 +41,18 @@ function itemsOf(field, text) {
   if (field.dataset.kind === "list") return JSON.parse(text).map((/** @type {string} */ item) => JSON.stringify(item));
   return field.dataset.kind === "item" ? [text] : undefined;
 }
+
+// An exclusive box, such as "every event type", and the other fields with its name clear each other.
+main.addEventListener("input", ({ target }) => {
+  if (!(target instanceof HTMLInputElement) || !target.form) return;
+  if (target.type === "checkbox" ? !target.checked : !target.value.trim()) return;
+  for (const other of all(target.form, "input")) {
+    const isExclusive = [target, other].some((field) => field.matches("[data-exclusive]"));
+    if (!isExclusive || other === target || other.name !== target.name) continue;
+    if (other.type === "checkbox") other.checked = false;
+    else other.value = "";
+  }
+});
 
 /** @param {HTMLFormElement} form */
 function bodyOf(form) {

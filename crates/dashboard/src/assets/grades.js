@@ -168,7 +168,8 @@ function fillList(id, values, show) {
  * @param {Record<string, string>} labels
  */
 function showProblem(form, { problem, problem_warnings, doubted_cases }, labels) {
-  const title = problem.name ? `${problem.name} (${problem.problem_id})` : problem.problem_id;
+  const { name, problem_id } = problem;
+  const title = name && name !== problem_id ? `${name} (${problem_id})` : problem_id;
   const link = problemLink(form, problem.version_id ?? "", make("bdi", { translate: "no" }, title));
   const version = problem.version === null ? "" : ` · ${labels.version} ${problem.version}`;
   document.getElementById("grades-problem")?.append(link, version);
@@ -253,7 +254,10 @@ async function showGrades(form, report, scope, labels) {
   const zip = Uint8Array.from(atob(report.feedback_zip), (character) => character.charCodeAt(0));
   grades.href = URL.createObjectURL(new Blob([report.grades_csv], { type: "text/csv" }));
   feedback.href = URL.createObjectURL(new Blob([zip], { type: "application/zip" }));
-  for (const link of [grades, feedback]) link.addEventListener("click", () => link.toggleAttribute("data-saved", true));
+  for (const link of [grades, feedback]) {
+    link.classList.toggle("plain", report.statistics.graded === 0);
+    link.addEventListener("click", () => link.toggleAttribute("data-saved", true));
+  }
   place.dataset.scope = JSON.stringify(scope);
 
   removeUnneeded(place, report);

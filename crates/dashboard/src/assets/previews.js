@@ -87,7 +87,7 @@ function valuesOf(form) {
     );
   });
   for (const choices of all(form, "fieldset", ".choices")) {
-    const chosen = all(choices, "input", ":checked").map((box) => box.value);
+    const chosen = all(choices, "input", ":checked").map((box) => box.labels?.[0].textContent);
     facts.push(fact(all(choices, "legend")[0].textContent, shownValue("", chosen.join(", ") || "–")));
   }
   return make("dl", { class: "facts" }, ...facts);
@@ -135,13 +135,13 @@ function uploadPreviewOf(form, response) {
   const lines = changes.map(({ kind, subject, name, before, after }, index) => {
     const line = make("li", {}, make("span", { class: "badge" }, labels[kind]), " ", labels[subject] ?? subject);
     if (name) line.append(" ", make("b", {}, shownValue("", name)));
+    if (before || after) line.append(": ", shownValue("", [before, after].filter(Boolean).join(" → ")));
     const file = files.find((file) => file.change === index);
     if (file) line.append(make("pre", { class: "code listing", translate: "no" }, ...file.lines.map(changedLine)));
-    else if (before || after) line.append(": ", shownValue("", [before, after].filter(Boolean).join(" → ")));
     return line;
   });
   const warnings = response.warnings.map((/** @type {string} */ text) =>
-    make("p", { class: "alarm" }, apiText(text, form)),
+    make("p", { class: "tile warn" }, apiText(text, form)),
   );
   const list = response.changed ? make("ul", { class: "problem-changes" }, ...lines) : form.dataset.unchanged;
   return [...warnings, make("p", {}, list ?? "")];

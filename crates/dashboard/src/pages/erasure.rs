@@ -1,14 +1,13 @@
 //! The form that erases a user. `erasure.js` shows the preview, asks for the ID, and repeats the request until it's done.
 
-use judge_relay_store::reports::names::NameKind;
 use maud::{Markup, html};
 
-use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::parts::{condition, on_demand};
 
-/// It starts with the user, course and contest that the page is filtered by.
+/// It starts with the user, course and contest that the page is filtered by. Its fields are plain text, because a
+/// chooser would complete `ann` to `joanna`, and would put the ID in a URL.
 pub(super) fn form(context: &PageContext) -> Markup {
     let form = html! {
         form.act.stack #erasure data-url=(context.api("admin/users:erase")) data-confirm=(context.label(L::EraseConfirm))
@@ -17,9 +16,12 @@ pub(super) fn form(context: &PageContext) -> Markup {
             data-started=(context.label(L::EraseIsRunning)) data-finished=(context.label(L::EraseIsFinished)) {
             p.quiet { (context.label(L::EraseHelp)) }
             div.bar {
-                (chooser::field(context, "user_id", NameKind::User))
+                label {
+                    span { (context.label(L::User)) }
+                    input name="user_id" value=(context.given("user_id")) required maxlength="128" autocomplete="off";
+                }
                 (condition(context, "course_id", L::Course))
-                (chooser::field(context, "contest_id", NameKind::Contest))
+                (condition(context, "contest_id", L::Contest))
                 button { (context.label(L::Preview)) }
             }
             p #erasure-status role="status" {}

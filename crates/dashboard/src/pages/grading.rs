@@ -4,15 +4,14 @@ use judge_relay_api::auth::Permission;
 use judge_relay_api::error::ApiError;
 use judge_relay_operations::problems::report;
 use judge_relay_store::reports::names::NameKind;
-use judge_relay_store::reports::search::choices::{self, Scopes};
 use maud::{Markup, html};
 use serde_json::Value;
 
 use super::grading_report;
+use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::{chooser, panels};
 
 /// The id of any further problem can be typed.
 const PROBLEMS_OFFERED: i64 = 200;
@@ -24,13 +23,11 @@ const PATTERN_EXAMPLE: &str = r"(?<user>[^/]+?)_\d+_assignsubmission_file.*/medi
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     context.caller.must(Permission::Operate)?;
     let problems = report::list(context.api.session(&context.caller), "", None, PROBLEMS_OFFERED).await?.items;
-    let tenant = context.caller.tenant.clone();
-    let scopes = panels::load(context, &context.caller.tenant, async move |pool| choices::scopes(pool, &tenant).await);
-    let scopes: Scopes = scopes.await.last().cloned().unwrap_or_default();
+    let scopes = chooser::scopes(context).await;
     let body = html! {
         div.lead { div { h1 { (context.label(L::Grading)) } p.quiet { (context.label(L::GradingHelp)) } } }
         @if problems.is_empty() {
-            p.sheet { a href=(context.to("problems")) { (context.label(L::GradingNeedsProblem)) } }
+            p.sheet { a href={ (context.to("problems")) "#upload" } { (context.label(L::GradingNeedsProblem)) } }
         }
         (form(context))
         datalist #problems { @for one in &problems { option value=(one.problem_id) label=[&one.name] {} } }

@@ -63,6 +63,7 @@ fn statistics(context: &PageContext) -> Markup {
 fn downloads(context: &PageContext) -> Markup {
     html! { section.sheet.stack {
         ul #grades-warnings data-if="warnings" {}
+        p data-if="grades" { (context.label(L::ReportIsNotKept)) }
         div.pair {
             div {
                 p { a.button download="grades.csv" { (context.label(L::DownloadGrades)) } }

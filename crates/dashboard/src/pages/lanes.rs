@@ -74,7 +74,8 @@ fn settings(context: &PageContext, lane: &LaneReport, is_editable: bool) -> Mark
         (cell(L::Reserve, "reserve", Some(lane.reserve), 0, None, None))
         @if is_editable { td {
             form.act id=(form) data-method="PATCH" data-url=(context.api(&format!("admin/lanes/{}", lane.name)))
-                data-confirm=(context.named(L::ChangeLane, &lane.name)) data-ask=(context.label(L::ChangeLaneAsks)) {
+                data-confirm=(context.named(L::ChangeLane, &lane.name)) data-ask=(context.label(L::ChangeLaneAsks))
+                data-only-changes=(context.label(L::NothingToSave)) {
                 button.plain { (context.label(L::Save)) }
             }
         } }

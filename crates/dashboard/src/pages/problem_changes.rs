@@ -25,12 +25,13 @@ pub(super) fn list(context: &PageContext, changes: &[Change], files: &[ChangedFi
         li {
             span.badge { (context.label(kind_label(change.kind))) } " " (context.label(subject_label(change.subject)))
             @if let Some(name) = &change.name { " " b { (verbatim(name)) } }
+            @if !values.is_empty() { ": " (verbatim(&values.join(" → "))) }
             @if let Some(file) = files.iter().find(|file| file.change == index) {
                 pre.code.listing translate="no" { @for line in &file.lines {
                     @if line.added { ins data-line={ (line.number) " +" } { (line.text) "\n" } }
                     @else { del data-line={ (line.number) " −" } { (line.text) "\n" } }
                 } }
-            } @else if !values.is_empty() { ": " (verbatim(&values.join(" → "))) }
+            }
         }
     } } } }
 }
@@ -89,8 +90,8 @@ const fn subject_label(subject: Subject) -> L {
         Subject::CaseOrder => L::OrderOfCases,
         Subject::TestData => L::TestData,
         Subject::Case => L::ProblemCase,
-        Subject::Input => L::ProblemCaseInput,
-        Subject::Answer => L::ProblemCaseAnswer,
+        Subject::Input => L::InputOfCase,
+        Subject::Answer => L::AnswerOfCase,
         Subject::Sample => L::ProblemSample,
         Subject::Solution => L::ProblemSolution,
         Subject::SkippedSolution => L::ProblemSkippedSolution,

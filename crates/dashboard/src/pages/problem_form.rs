@@ -19,7 +19,8 @@ use crate::parts::on_demand;
 /// as the body, and its other fields in the URL.
 pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &OptionMap) -> Markup {
     let fields = Fields { context, values };
-    let policies = [(Policy::All, L::All), (Policy::Fuse, L::ProblemPolicyFuse)];
+    let policies = [(Policy::All.as_str(), L::All), (Policy::Fuse.as_str(), L::ProblemPolicyFuse)];
+    let comparisons = [("heng", L::ComparesLines), ("icpc", L::ComparesTokens), ("cms", L::ComparesTokensByLine)];
     let units = CheckerPoints::ALL.map(CheckerPoints::as_str);
     let form = html! {
         form.act.stack data-method="PUT" data-url=(context.api("admin/problems/")) data-then=(context.to("problems/"))
@@ -49,7 +50,7 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
                 div.stack {
                     div.grid {
                         (fields.text("samples", L::ProblemSamples, "1,2,small/*"))
-                        (fields.choice("comparison", L::ProblemComparison, &["heng", "icpc", "cms"]))
+                        (fields.labeled_choice("comparison", L::ProblemComparison, &comparisons))
                         (fields.text("arguments", L::ProblemArguments, "float_tolerance 1e-6"))
                         (fields.text("checker", L::ProblemChecker, context.label(L::ProblemPathInZip)))
                         (fields.text("interactor", L::ProblemInteractor, context.label(L::ProblemPathInZip)))
@@ -59,14 +60,7 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
                         (fields.text("submission_name", L::ProblemSubmissionName, "solution"))
                         (fields.choice("include_in_runs", L::ProblemIncludeInRuns, &["true", "false"]))
                         (fields.choice("layout", L::UploadLayout, &Layout::ALL.map(Layout::as_str)))
-                        label { span { (context.label(L::ProblemPolicy)) } select name="policy" {
-                            option value="" { "–" }
-                            @for (policy, label) in policies {
-                                option value=(policy) selected[fields.value("policy") == policy.as_str()] {
-                                    (context.label(label))
-                                }
-                            }
-                        } }
+                        (fields.labeled_choice("policy", L::ProblemPolicy, &policies))
                     }
                     (fields.check("open", L::ProblemIsOpen))
                     (fields.check("keep_bytes", L::UploadKeepBytes))
@@ -82,9 +76,10 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
 /// The form for a corrected version, which keeps the problem's options and leaves the page as it is. A script fills in
 /// the problem's id.
 pub(super) fn correction(context: &PageContext) -> Markup {
+    let fields = Fields { context, values: &OptionMap::new() };
     html! {
         form.act.bar #correction data-method="PUT" data-url=(context.api("admin/problems/")) data-stays
-            data-confirm=(context.label(L::UploadConfirm)) data-ask=(context.label(L::UploadEffect))
+            data-confirm=(context.label(L::UploadConfirm)) data-ask=(context.label(L::CorrectionEffect))
             data-uploading=(context.label(L::UploadRuns)) data-unchanged=(context.label(L::UploadChangedNothing))
             data-labels=(problem_changes::labels(context)) {
             input #correction-problem type="hidden" name="problem_id";
@@ -93,6 +88,7 @@ pub(super) fn correction(context: &PageContext) -> Markup {
                 span { (context.label(L::CorrectedProblem)) }
                 input type="file" name="zip" accept=".zip,.kpp" required;
             }
+            (fields.number("time_limit_ms", L::ProblemTimeLimit, TIME_MS))
             button.plain { (context.label(L::UploadCorrection)) }
         }
     }
@@ -186,6 +182,15 @@ impl Fields<'_> {
         html! { label { span { (self.context.label(label)) } select name=(name) translate="no" {
             option value="" { "–" }
             @for word in words { option value=(word) selected[self.value(name) == *word] { (word) } }
+        } } }
+    }
+
+    fn labeled_choice(&self, name: &str, label: L, options: &[(&str, L)]) -> Markup {
+        html! { label { span { (self.context.label(label)) } select name=(name) {
+            option value="" { "–" }
+            @for (word, label) in options {
+                option value=(word) selected[self.value(name) == *word] { (self.context.label(*label)) }
+            }
         } } }
     }
 

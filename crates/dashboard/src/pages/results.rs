@@ -58,7 +58,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         (outdated(context, &results, &comparisons))
         section.sheet.bare {
             (downloads(context, &results))
-            @if results.items.is_empty() { (no_submissions(context, L::NoResultsYet, L::NoResults)) }
+            @if results.items.is_empty() { (no_submissions(context, L::NoResultsYet, L::NoResults).await) }
             @else { (table(context, &results, rows.clone(), order)) }
             (deadline(context, &results))
             @if results.has_expired_submissions() { p.table-notice { (context.label(L::ResultsHaveExpired)) } }

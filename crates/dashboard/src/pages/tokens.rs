@@ -36,6 +36,7 @@ fn new_token(context: &PageContext) -> Markup {
             input type="hidden" name="tenant" value=(context.caller.tenant);
             button { (context.label(L::Create)) }
         }
+        p.quiet { (context.label(L::RolesHelp)) }
     }
 }
 

@@ -52,6 +52,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
 fn new_endpoint(context: &PageContext) -> Markup {
     html! {
         form.act.stack data-url=(context.api("admin/webhooks")) data-reveal="secret"
+            data-reveal-title=(context.label(L::SecretIsShownOnce)) data-started=(context.label(L::EndpointIsCreated))
             data-confirm=(context.label(L::NewEndpointConfirm)) data-ask=(context.label(L::NewEndpointEffect)) {
             (settings(context, None))
             div { button { (context.label(L::Create)) } }
@@ -108,7 +109,7 @@ pub(super) async fn endpoint(context: &PageContext, name: &str) -> Result<Page, 
             (settings(context, Some(&endpoint)))
             div { button { (context.label(L::Save)) } }
         }
-        form.act.sheet.bar data-url=(url(":rotate")) data-reveal="secret"
+        form.act.sheet.bar data-url=(url(":rotate")) data-reveal="secret" data-reveal-title=(context.label(L::SecretIsShownOnce))
             data-confirm=(context.named(L::RotateSecretNamed, name)) data-ask=(context.label(L::RotateSecretEffect)) {
             label {
                 span { (context.label(L::SecretOverlap)) }
@@ -138,7 +139,11 @@ fn settings(context: &PageContext, endpoint: Option<&WebhookEndpoint>) -> Markup
     html! {
         div.bar {
             @if endpoint.is_none() {
-                label { span { (context.label(L::Name)) } input name="name" required maxlength="64" autocomplete="off"; }
+                label {
+                    span { (context.label(L::Name)) }
+                    input name="name" required maxlength="64" autocomplete="off" pattern=r"[\w\-]+"
+                        title=(context.label(L::EndpointNameHelp));
+                }
             }
             label.grow {
                 span { (context.label(L::EndpointUrl)) }
@@ -170,7 +175,8 @@ fn event_types(context: &PageContext, chosen: &[String]) -> Markup {
         fieldset.choices {
             legend { (context.label(L::EndpointEventTypes)) }
             @for name in offered { label.check data-key=(name) {
-                input type="checkbox" name="event_types" value=(name) data-kind="item" checked[chosen.iter().any(|one| one == name)];
+                input type="checkbox" name="event_types" value=(name) data-kind="item" data-exclusive[name == EVERY_TYPE]
+                    checked[chosen.iter().any(|one| one == name)];
                 @if name == EVERY_TYPE { (context.label(L::EveryEventType)) } @else { (verbatim(name)) }
             } }
         }

@@ -304,8 +304,9 @@ labels! {
     ResumeAsks "This lane's submissions will be sent to the judge again." "此通道的提交将继续发送到评测后端。"
     OneIsWaiting "{} submission is waiting." "{} 个提交正在等待。"
     AreWaiting "{} submissions are waiting." "{} 个提交正在等待。"
-    ChangeLane "Change lane {}" "修改通道 {}"
+    ChangeLane "Change lane “{}”" "修改通道“{}”"
     ChangeLaneAsks "These values apply to all tenants within a second." "以下设置将在一秒内对所有租户生效。"
+    NothingToSave "There are no changes to save." "没有需要保存的修改。"
     RestartActor "Restart {}" "重启 {}"
     RestartActorEverywhere "Restart {} in all processes" "在所有进程中重启 {}"
     CrashActor "Make {} fail" "使 {} 故障"
@@ -396,9 +397,15 @@ labels! {
     Details "Details" "详情"
     NotDone "refused" "已拒绝"
     Tokens "Tokens" "令牌"
-    TokensHelp "Tokens let people sign in and let your backend call the API. Viewers can only read, and can't see source code. Each token is shown only once, when you create it." "令牌用于人员登录和后端调用 API。只读用户只能查看，且看不到源代码。令牌仅在创建时显示一次。"
+    TokensHelp "Tokens let people sign in and let your backend call the API. Each token is shown only once, when you create it." "令牌用于人员登录和后端调用 API。令牌仅在创建时显示一次。"
     Name "Name" "名称"
     Role "Role" "角色"
+    RolesHelp
+        "A client is your site's backend, which submits programs but can't sign in here. A viewer can look at the pages, but not at \
+         source code or test data. An operator can also upload problems, grade and rejudge. An admin can also manage tokens and \
+         webhooks, and erase users."
+        "客户端供网站后端提交程序，不能登录此处。只读用户可以查看页面，但看不到源代码和测试数据。\
+         操作员还可以上传题目、评分和重判。管理员还可以管理令牌和 Webhook，以及删除用户数据。"
     NewToken "Create a token" "创建令牌"
     NoTokens "There are no tokens yet. Click “Create a token” to make one for each site or person." "还没有令牌。请点击“创建令牌”，为每个网站或人员各创建一个。"
     LastUsed "Last used" "最近使用"

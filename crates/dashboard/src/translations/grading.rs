@@ -79,6 +79,9 @@ labels! {
         "如发现错误，请修改题目文件，重新压缩后在此上传。"
     CorrectedProblem "Corrected problem (zip)" "修正后的题目压缩包"
     UploadCorrection "Upload the correction" "上传修正后的题目"
+    CorrectionEffect
+        "This becomes the problem's current version. Next, you'll rejudge the class to get the new grades."
+        "它将成为题目的当前版本。接下来请重判全班作业，以得到新的成绩。"
     GradesAreOutdated
         "Some hand-ins were judged with an older version of the problem, so they don't have a grade yet. Rejudging \
          replaces this problem's verdicts in this course, except for any that you chose to keep in a comparison."
@@ -95,6 +98,9 @@ labels! {
     CaseNumbersHelp
         "In the students' feedback, secret cases are identified only by number."
         "学生的反馈中，保密测试点只显示编号。"
+    ReportIsNotKept
+        "This report isn't saved, so download both files before you leave the page."
+        "本报告不会保存，请在离开页面之前下载这两个文件。"
     DownloadGrades "Download the grades" "下载成绩"
     DownloadFeedback "Download the feedback" "下载反馈"
     GradesAreInColumn "The grades are in the “{}” column." "成绩位于“{}”列。"

@@ -95,6 +95,8 @@ labels! {
     ProblemCase "Case" "测试点"
     ProblemSample "Sample" "样例"
     ProblemCaseInput "Input" "输入"
+    InputOfCase "Input of case" "输入：测试点"
+    AnswerOfCase "Expected output of case" "期望输出：测试点"
     ProblemCaseAnswer "Answer" "答案"
     ProblemPreviousCase "Previous case" "上一个测试点"
     ProblemNextCase "Next case" "下一个测试点"

@@ -16,6 +16,7 @@ labels! {
     SearchContinues "The search reached its limit. Continue with older submissions or add a filter." "搜索已达到上限。请继续查找更早的提交，或增加筛选条件。"
     NothingFound "No submissions match. Try a shorter search or remove a filter." "没有匹配的提交。请缩短搜索词，或减少筛选条件。"
     NoSubmissions "There are no submissions yet." "还没有提交。"
+    OpenProblemFirst "Open a problem to submit a program or grade a class." "打开一道题目，即可提交程序或为全班评分。"
     UploadFirst "Upload a problem first, then submit a program on its page." "请先上传一道题目，再在题目页面提交程序。"
     InStateFor "for {}" "已持续 {}"
     WasRejudged "rejudged" "已重判"

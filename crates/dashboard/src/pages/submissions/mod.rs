@@ -74,7 +74,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             (counts)
             @if search.is_indexing { p.table-notice { (context.label(L::SearchIsIndexing)) } }
             @if !rows.is_empty() { (table(context, &rows, &outlines)) }
-            @if is_cut_short { (empty(context, L::SearchContinues)) } @else if rows.is_empty() { (no_submissions(context, L::NoSubmissions, L::NothingFound)) }
+            @if is_cut_short { (empty(context, L::SearchContinues)) } @else if rows.is_empty() { (no_submissions(context, L::NoSubmissions, L::NothingFound).await) }
             (pager(context, next.as_deref()))
         }
         @if context.may_operate() && !rows.is_empty() {
