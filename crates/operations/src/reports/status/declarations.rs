@@ -172,7 +172,7 @@ impl NoticeCode {
                  its /v1/status will tell you why.",
             ],
             OlderReplica => [
-                "A replica on {} is older than 0.10.0 and must not run alongside this version",
+                "A replica on {} is older than 0.11.0 and must not run alongside this version",
                 "New replicas won't become ready while the old one is running, so stop or upgrade it. Then redrive the \
                  parked submissions and rejudge any that were judged while it was running.",
             ],
