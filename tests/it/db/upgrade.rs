@@ -245,14 +245,7 @@ async fn the_fourth_release_keeps_its_scores() {
 
     operate(database, "lanes resume default");
     // The default tests install no Java.
-    let same = "from submissions where external_id like 'same-%' and external_id <> 'same-java'";
-    let scores = format!("select external_id, verdict, score {same} order by 1");
-    let before = database.rows(&scores).await;
-    for id in database.rows(&format!("select id {same}")).await {
-        operate(database, &format!("rejudge --tenant default submission {id}"));
-    }
-    until(&database.client, &format!("select count(*) {same} and verdict_generation = 2"), "5").await;
-    assert_eq!(database.rows(&scores).await, before);
+    assert_rejudge_keeps_scores(database, "external_id like 'same-%' and external_id <> 'same-java'", 5).await;
     until(&database.client, "select score from my_grades where user_id = 'waits'", "100").await;
 }
 
@@ -265,16 +258,9 @@ async fn the_fifth_release_keeps_its_grades() {
     let service = start_judging(database, "c,cpp,python").await;
     let database = &service.database;
 
-    // The default tests install no Java, which is the language of s_17_3.
-    let graded = "from submissions where user_id in ('half-right', 'ann', 'cem', 'Zoë Ng', '0042')";
-    let grades = format!("select user_id, verdict, score {graded} order by 1");
-    let before = database.rows(&grades).await;
-    for id in database.rows(&format!("select id {graded}")).await {
-        operate(database, &format!("rejudge --tenant default submission {id}"));
-    }
     operate(database, "lanes resume default");
-    until(&database.client, &format!("select count(*) {graded} and verdict_generation = 2"), "5").await;
-    assert_eq!(database.rows(&grades).await, before);
+    // The default tests install no Java, which is the language of s_17_3.
+    assert_rejudge_keeps_scores(database, "user_id in ('half-right', 'ann', 'cem', 'Zoë Ng', '0042')", 5).await;
     until(&database.client, "select verdict from submissions where user_id = 'waits'", "accepted").await;
 }
 
@@ -319,7 +305,26 @@ async fn the_eleventh_release_keeps_its_results() {
 /// groups, a manager and several passes.
 #[actix::test]
 async fn the_twelfth_release_keeps_its_results() {
-    assert_rejudges_several_files("format-12").await;
+    let database = assert_keeps_moodle_results("format-12").await;
+    let service = start_judging(database, "cpp,python").await;
+
+    assert_rejudge_keeps_scores(&service.database, "user_id = 'dee'", 1).await;
+    // The other submission to `several_passes` is close to its time limit, so a busy machine could change its verdict.
+    let new_kinds = "tenant = 'default' and (user_id = 'several_passes-right'
+        or problem_id in ('grader_scales_a_group', 'groups_within_groups', 'manager_with_two_processes'))";
+    assert_rejudge_keeps_scores(&service.database, new_kinds, 7).await;
+}
+
+async fn assert_rejudge_keeps_scores(database: &TestDatabase, condition: &str, count: usize) {
+    let selected = format!("from submissions where {condition}");
+    let scores = format!("select user_id, verdict, score {selected} order by id");
+    let before = database.rows(&scores).await;
+    for id in database.rows(&format!("select id {selected}")).await {
+        operate(database, &format!("rejudge --tenant default submission {id}"));
+    }
+    let rejudged = format!("select count(*) {selected} and verdict_generation = 2");
+    until(&database.client, &rejudged, &count.to_string()).await;
+    assert_eq!(database.rows(&scores).await, before);
 }
 
 async fn assert_rejudges_several_files(fixture: &str) {
