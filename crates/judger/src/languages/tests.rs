@@ -1,9 +1,13 @@
-//! The names that the judger finds in a source, and its changes for a driver.
+//! The built-in commands, the names that the judger finds in a source, and its changes for a driver.
+
+use std::os::unix::fs::symlink;
+use std::process::Command;
 
 use judge_relay_judging::java_outline::Outline;
 use judge_relay_judging::job::File;
 use judge_relay_judging::problem::{FileHash, Included};
 
+use super::Languages;
 use super::adaptation::{Adaptation, Sources};
 use super::c::main_function;
 use super::java::package::in_drivers_package;
@@ -29,6 +33,22 @@ fn with_driver(class: &str) -> Included<File> {
 
 fn in_package_of(driver: &str, included_text: &str, start: &str) -> Option<Adaptation> {
     in_drivers_package(&Sources { start, further: Default::default() }, &with_driver(driver), included_text)
+}
+
+/// Otherwise, the status would list a language that was never installed as not working.
+#[test]
+fn a_missing_toolchain_reports_no_version() {
+    let folder = tempfile::tempdir().unwrap();
+    for tool in ["env", "sh", "tail"] {
+        symlink(format!("/usr/bin/{tool}"), folder.path().join(tool)).unwrap();
+    }
+    for language in Languages::new("", None).unwrap().all() {
+        for toolchain in language.preferred.iter().chain([language]) {
+            let Some((program, arguments)) = toolchain.version.split_first() else { continue };
+            let output = Command::new(program).args(arguments).env("PATH", folder.path()).output();
+            assert!(!output.is_ok_and(|output| output.status.success()), "{:?}", toolchain.version);
+        }
+    }
 }
 
 #[test]
