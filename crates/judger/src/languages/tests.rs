@@ -1,6 +1,7 @@
 //! The built-in commands, the names that the judger finds in a source, and its changes for a driver.
 
 use std::os::unix::fs::symlink;
+use std::path::Path;
 use std::process::Command;
 
 use judge_relay_judging::java_outline::Outline;
@@ -39,8 +40,9 @@ fn in_package_of(driver: &str, included_text: &str, start: &str) -> Option<Adapt
 #[test]
 fn a_missing_toolchain_reports_no_version() {
     let folder = tempfile::tempdir().unwrap();
-    for tool in ["env", "sh", "tail"] {
-        symlink(format!("/usr/bin/{tool}"), folder.path().join(tool)).unwrap();
+    for (name, path) in [("env", "/usr/bin/env"), ("sh", "/bin/sh"), ("tail", "/usr/bin/tail")] {
+        assert!(Path::new(path).exists(), "{path}");
+        symlink(path, folder.path().join(name)).unwrap();
     }
     for language in Languages::new("", None).unwrap().all() {
         for toolchain in language.preferred.iter().chain([language]) {
