@@ -13,6 +13,7 @@ use super::adaptation::{Adaptation, Sources};
 use super::c::main_function;
 use super::java::package::in_drivers_package;
 use super::recipe::ClassNames;
+use crate::sandbox::local::children;
 
 /// The class to start, and the name of the file. `MAIN` stands for the method.
 fn names(source: &str) -> [String; 2] {
@@ -47,7 +48,7 @@ fn a_missing_toolchain_reports_no_version() {
     for language in Languages::new("", None).unwrap().all() {
         for toolchain in language.preferred.iter().chain([language]) {
             let Some((program, arguments)) = toolchain.version.split_first() else { continue };
-            let output = Command::new(program).args(arguments).env("PATH", folder.path()).output();
+            let output = children::output(Command::new(program).args(arguments).env("PATH", folder.path()));
             assert!(!output.is_ok_and(|output| output.status.success()), "{:?}", toolchain.version);
         }
     }
