@@ -105,8 +105,10 @@ async fn the_log_and_the_status_name_the_holder_of_the_lock() {
     let line = format!("process {pid} (pg_dump, role postgres), which holds or awaits a lock on problem_versions");
     until_contains(&line, async || service.log()).await;
     let blocker = format!("process {pid} (pg_dump, role postgres)");
-    let status = until_contains(&blocker, async || service.get("/v1/status", ADMIN_TOKEN).await.text).await;
-    assert!(status.contains("Migration 2026-12-28-") && !status.contains("\"postgres_"), "{status}");
+    // The notice is milder until the replica has seen that no other one is running.
+    let outage = "no replica is ready, and migration 2026-12-28-";
+    let status = until_contains(outage, async || service.get("/v1/status", ADMIN_TOKEN).await.text).await;
+    assert!(status.contains(&blocker) && !status.contains("\"postgres_"), "{status}");
     // The command's statements need the pending migrations.
     until_contains(&blocker, async || String::from_utf8(run_on(url, &["status"]).stdout).unwrap()).await;
     let metrics = async || service.get("/metrics", ADMIN_TOKEN).await.text;
