@@ -96,7 +96,10 @@ ingress:
   enabled: false
   host: ""
   className: ""
+  # The Secret with the host's certificate. It's required unless you turn on tlsEndsElsewhere, which says that a load
+  # balancer or the ingress controller's own certificate provides TLS.
   tlsSecret: ""
+  tlsEndsElsewhere: false
   # Configure your ingress controller to allow 256 MiB bodies and hour-long requests. A grading reports its progress
   # every second, so its connection is never idle.
   annotations: {}
@@ -130,6 +133,7 @@ prometheusRule:
 
 # Allows only connections between the chart's own pods and from the peers that you list here. A peer looks like this:
 # - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress}}
+# The sandboxes get their policy even if this is off: only the judger can reach them, and they can't reach anything.
 networkPolicy:
   enabled: false
   # Peers that can connect to the service, such as your backend, the ingress controller and heng-controller.

@@ -2,6 +2,9 @@
 {{- $name := include "judge-relay.name" . }}
 {{- $ingress := .Values.ingress }}
 {{- $host := required "ingress.host is missing. Set it to the host name under which clients reach the service." $ingress.host }}
+{{- if not (or $ingress.tlsSecret $ingress.tlsEndsElsewhere) }}
+{{- fail "ingress.tlsSecret is missing, so tokens would travel in plain text. Set it to the Secret with your certificate. If a load balancer or the ingress controller's own certificate provides TLS, set ingress.tlsEndsElsewhere=true." }}
+{{- end }}
 {{- /* Some controllers refuse a dot in the path of another type. */}}
 {{- $paths := dict "/" "Exact" "/v1" "Prefix" "/dashboard" "Prefix" "/openapi.json" "ImplementationSpecific" }}
 {{- if $ingress.callbacks }}

@@ -1,4 +1,3 @@
-{{- if .Values.networkPolicy.enabled }}
 {{- $name := include "judge-relay.name" . }}
 {{- $policy := .Values.networkPolicy }}
 {{- /* For each part, by the suffix of its name: the parts that call it, and the peers. */}}
@@ -11,6 +10,10 @@
 {{- end }}
 {{- if .Values.trial.enabled }}
 {{- $callers = merge $callers (dict "-postgres" (list "") "-redis" (list "")) }}
+{{- end }}
+{{- /* The sandboxes are privileged, so they always get their policy. */}}
+{{- if not $policy.enabled }}
+{{- $callers = pick $callers "-sandbox" }}
 {{- end }}
 {{- range $part, $parts := $callers }}
 {{- $namespace := eq $part "-sandbox" | ternary (include "judge-relay.sandboxNamespace" $) "" }}
@@ -32,5 +35,4 @@ spec:
           {{- end }}
         {{- end }}
         {{- with get $peers $part }}{{ toYaml . | nindent 8 }}{{ end }}
-{{- end }}
 {{- end }}
