@@ -29,6 +29,8 @@ pub enum TlsCause {
     Untrusted,
     /// The server wants a client certificate, or doesn't trust ours.
     ClientCertificate,
+    /// The server says that our client certificate has expired.
+    ExpiredClientCertificate,
     /// The two sides share no version, cipher or key type.
     NothingInCommon,
     /// The response isn't TLS.
@@ -38,14 +40,26 @@ pub enum TlsCause {
 }
 
 /// The first match counts.
-const CAUSES: [(TlsCause, &[&str]); 10] = [
+const CAUSES: [(TlsCause, &[&str]); 11] = [
     (TlsCause::OldCertificate, &["UnsupportedCertVersion"]),
     (TlsCause::NoAlternativeName, &["not valid for any names"]),
     (TlsCause::WrongName, &["not valid for name"]),
     (TlsCause::OutOfDate, &["certificate expired", "certificate not valid yet"]),
     (TlsCause::UnsupportedAlgorithm, &["UnsupportedSignatureAlgorithm"]),
     (TlsCause::Untrusted, &["invalid peer certificate"]),
-    (TlsCause::ClientCertificate, &["alert: CertificateRequired", "alert: UnknownCA", "alert: BadCertificate"]),
+    // An alert comes from the server, so the certificate that it's about is ours.
+    (TlsCause::ExpiredClientCertificate, &["alert: CertificateExpired"]),
+    (
+        TlsCause::ClientCertificate,
+        &[
+            "alert: CertificateRequired",
+            "alert: CertificateRevoked",
+            "alert: CertificateUnknown",
+            "alert: UnknownCA",
+            "alert: BadCertificate",
+            "alert: UnsupportedCertificate",
+        ],
+    ),
     (
         TlsCause::NothingInCommon,
         &["alert: HandshakeFailure", "alert: ProtocolVersion", "alert: InsufficientSecurity", "peer is incompatible"],
@@ -80,6 +94,9 @@ impl TlsFailure {
             }
             TlsCause::OutOfDate => {
                 "the certificate is not valid now; have it renewed, or correct this machine's clock".to_owned()
+            }
+            TlsCause::ExpiredClientCertificate => {
+                "our client certificate has expired; renew the one in sslcert, or correct the server's clock".to_owned()
             }
             TlsCause::UnsupportedAlgorithm => {
                 format!("a certificate in the server's chain has an unsupported key or signature. {SUPPORTED}")

@@ -165,6 +165,15 @@ async fn redis_errors_name_the_certificate_that_is_needed() {
 }
 
 #[tokio::test]
+async fn an_expired_client_certificate_is_named_as_ours() {
+    let files = Certificates::new();
+    let (_server, url) = files.redis("server", "yes");
+    let [ca, certificate, key] = ["ca.crt", "expired.crt", "expired.key"].map(|name| files.path(name));
+    let url = format!("{url}?sslrootcert={ca}&sslcert={certificate}&sslkey={key}");
+    redis_answers(&url, "our client certificate has expired").await;
+}
+
+#[tokio::test]
 async fn an_unsupported_key_or_signature_is_explained_and_is_no_outage() {
     let files = Certificates::new();
     let trusted = files.path("ca.crt");
