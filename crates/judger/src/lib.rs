@@ -29,5 +29,5 @@ pub use app::Judger;
 #[cfg(feature = "lab")]
 pub use lab::{direct::judge_directly, stand_in};
 pub use options::{HELP, Options};
-pub use sandbox::local::{Isolation, check_local_sandbox, check_local_sandbox_in, children};
+pub use sandbox::local::{Isolation, WorkingIsolation, check_local_sandbox, check_local_sandbox_in, children};
 pub use work_folder::WorkFolder;

@@ -39,7 +39,7 @@ use request::Request;
 pub use reuse::IdleSandboxes;
 use reuse::Layout;
 use running::Running;
-pub use setup::{check_local_sandbox, check_local_sandbox_in};
+pub use setup::{WorkingIsolation, check_local_sandbox, check_local_sandbox_in};
 use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe::Receiver;
 pub use toolchains::{Probe, Toolchains};

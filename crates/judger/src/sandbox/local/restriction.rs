@@ -173,13 +173,22 @@ impl Rules {
 
 /// What Landlock cannot prevent on the running kernel, if programs have the judger's user.
 pub fn landlock_gaps() -> Vec<&'static str> {
-    let required = || Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
     let mut gaps = Vec::new();
-    if required().scope(Scope::Signal).is_err() {
+    if strict_ruleset().scope(Scope::Signal).is_err() {
         gaps.push("a program can end this user's other processes, and so escape its limits; use Linux 6.12 or newer");
     }
-    if required().handle_access(AccessFs::Truncate).is_err() {
+    if landlock_allows_truncation() {
         gaps.push("a program can empty files that this user owns; use Linux 6.2 or newer");
     }
     gaps
+}
+
+/// Whether the running kernel's Landlock lets a program empty any file that its user owns.
+pub fn landlock_allows_truncation() -> bool {
+    strict_ruleset().handle_access(AccessFs::Truncate).is_err()
+}
+
+/// Rejects any rule that the running kernel can't enforce.
+fn strict_ruleset() -> Ruleset {
+    Ruleset::default().set_compatibility(CompatLevel::HardRequirement)
 }

@@ -5,6 +5,8 @@ use std::path::Path;
 use std::{fs, process};
 
 use super::cgroup::Cgroups;
+use super::protections::Protection;
+use super::restriction::landlock_allows_truncation;
 use super::toolchains::Toolchains;
 use super::trial::Trial;
 use super::{Isolation, LocalSandbox, READ_ONLY, children};
@@ -24,12 +26,26 @@ const USAGE_EXIT_CODE: i32 = 2;
 /// moment. It also divides a delegated cgroup, so `up` must call it before it starts its parts.
 pub fn check_local_sandbox(isolations: &[Isolation]) -> Result<Isolation, String> {
     let folder = WorkFolder::new(&std::env::temp_dir()).map_err(|error| format!("no temporary folder: {error}"))?;
-    check_local_sandbox_in(&folder, isolations)
+    Ok(check_local_sandbox_in(&folder, isolations)?.isolation)
+}
+
+/// An isolation that works on this machine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct WorkingIsolation {
+    pub isolation: Isolation,
+    /// Whether a program could empty the files of the judger's user.
+    pub exposes_files: bool,
 }
 
 /// The same in a given folder.
-pub fn check_local_sandbox_in(folder: &WorkFolder, isolations: &[Isolation]) -> Result<Isolation, String> {
-    Ok(LocalSandbox::new(folder.path(), isolations, &Toolchains::of_system())?.isolation)
+pub fn check_local_sandbox_in(folder: &WorkFolder, isolations: &[Isolation]) -> Result<WorkingIsolation, String> {
+    let sandbox = LocalSandbox::new(folder.path(), isolations, &Toolchains::of_system())?;
+    let exposes_files = match sandbox.isolation {
+        Isolation::Bubblewrap => false,
+        Isolation::Landlock => !sandbox.protections.contains(&Protection::OwnUser) && landlock_allows_truncation(),
+        Isolation::None => true,
+    };
+    Ok(WorkingIsolation { isolation: sandbox.isolation, exposes_files })
 }
 
 impl LocalSandbox {
