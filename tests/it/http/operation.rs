@@ -7,7 +7,8 @@ use judge_relay_api::{CALLBACK_PATHS, document, endpoints};
 use judge_relay_supervision::{ActorHandle, Escalation, PassLoop, Policy, Registry, supervise};
 use serde_json::{Value, json};
 
-use super::{ADMIN, CLIENT, api, api_with, api_without_stores};
+use super::{ADMIN, CLIENT, api, api_with, api_without_stores, token_row};
+use crate::harness::socket::{Socket, status_of};
 
 /// An actor whose boundary is down.
 struct Relay(ActorHandle);
@@ -107,6 +108,30 @@ async fn a_process_is_alive_without_postgresql_and_shows_that_it_has_none() {
     assert_eq!(status.status, 200);
     assert_eq!((&status.json()["store_answers"], &status.json()["lanes"]), (&json!(false), &Value::Null));
     assert!(!status.text.contains("secret"), "{status:?}");
+}
+
+#[actix::test]
+async fn metrics_need_a_token_behind_a_proxy() {
+    let scene = api().await;
+    token_row(&scene.pool, "our-viewer", "judge", "viewer").await.unwrap();
+    token_row(&scene.pool, "their-admin", "other", "admin").await.unwrap();
+    for header in [
+        ("x-forwarded-for", "203.0.113.7"),
+        ("x-forwarded-proto", "https"),
+        ("x-forwarded-host", "judge.example.org"),
+        ("x-real-ip", "203.0.113.7"),
+        ("forwarded", "for=203.0.113.7"),
+        ("via", "1.1 Caddy"),
+    ] {
+        for (token, status) in [("", 401), (CLIENT, 403), ("their-admin", 403), ("our-viewer", 200), (ADMIN, 200)] {
+            let answer = scene.send("GET", "/metrics", token, &[header], "").await;
+            assert_eq!(answer.status, status, "{header:?} {token}");
+            assert_eq!(answer.text.contains("judge_relay_up"), status == 200);
+        }
+    }
+    assert_eq!(scene.send("GET", "/metrics", "", &[("x-forwarded-proto", "http")], "").await.status, 200);
+    let from_nginx = Socket::open(&scene.base, "GET /metrics HTTP/1.0\r\nHost: test\r\n\r\n").await.head().await;
+    assert_eq!(status_of(&from_nginx), 401);
 }
 
 #[actix::test]
