@@ -531,7 +531,6 @@ CREATE INDEX operator_actions_by_target ON operator_actions USING btree (target,
 CREATE INDEX operator_actions_by_tenant ON operator_actions USING btree (tenant, id);
 CREATE INDEX operator_actions_by_thing ON operator_actions USING btree (split_part(action, '.'::text, 1), id);
 CREATE INDEX operator_actions_by_time ON operator_actions USING btree (at);
-CREATE INDEX operator_actions_cancelled_rejudges ON operator_actions USING btree (tenant) WHERE action = 'submission.cancel'::text AND outcome = 'done'::text AND (details ->> 'generation'::text) <> '1'::text;
 
 CREATE TABLE outbox_events (
     event_id uuid NOT NULL,

@@ -24,12 +24,6 @@ class CancelAnswer(TypedDict):
     status_url: str
 
 
-class CancelledRejudges(TypedDict):
-    command: str
-    count: int
-    submissions: list[str]
-
-
 class CaseFile(TypedDict):
     bytes: int
     text: str
@@ -964,7 +958,6 @@ class BatchItemBody(SubmissionBody):
 class RejudgeBatch(TypedDict):
     arrived: NotRequired[RejudgeArrivals | None]
     blocked: NotRequired[list[BlockedRejudges] | None]
-    cancelled_by_client: NotRequired[CancelledRejudges | None]
     changes: list[ChangeAnswer]
     count: int
     created_at: str

@@ -328,12 +328,6 @@ export interface components {
             state: string;
             status_url: string;
         };
-        CancelledRejudges: {
-            command: string;
-            /** Format: int64 */
-            count: number;
-            submissions: string[];
-        };
         CaseFile: {
             /** Format: int64 */
             bytes: number;
@@ -759,7 +753,6 @@ export interface components {
         RejudgeBatch: {
             arrived?: components["schemas"]["RejudgeArrivals"] | null;
             blocked?: components["schemas"]["BlockedRejudges"][] | null;
-            cancelled_by_client?: components["schemas"]["CancelledRejudges"] | null;
             changes: components["schemas"]["ChangeAnswer"][];
             /** Format: int32 */
             count: number;

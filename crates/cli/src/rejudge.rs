@@ -211,7 +211,7 @@ struct BatchArguments {
 #[derive(Args)]
 struct Report {
     /// Wait until the batch is done or, for a comparison, ready for review. The exit code is 1 if the batch is paused
-    /// or canceled, or if any rejudge failed, was parked or was canceled by a client.
+    /// or canceled, or if any rejudge failed or was parked.
     #[arg(long)]
     wait: bool,
 }
@@ -470,11 +470,6 @@ fn show(row: BatchRow) -> CommandOutput {
     if row.items.overtaken > 0 {
         let (count, first) = (row.items.overtaken, lines(&row.overtaken));
         text += &format!("\n\nSkipped, because they were rejudged or cancelled meanwhile: {count}{first}");
-    }
-    if let Some(cancelled) = &row.cancelled_by_client {
-        let patch = if row.is_patched { " --patch FILE" } else { "" };
-        text += &format!("\n\nCancelled by a client, and keep their old verdict: {}", cancelled.count);
-        text += &format!("\nTo repeat these rejudges: {}{patch}", cancelled.command);
     }
     if let Some(arrived) = row.arrived.as_ref().filter(|arrived| arrived.count > 0) {
         text += &format!(

@@ -34,7 +34,7 @@ pub(super) fn failure(tenant: &str, batch: &BatchRow) -> Option<String> {
     if !state.is_any_of(&[BatchState::Compared, BatchState::Done]) {
         return Some(format!("the batch is {state}"));
     }
-    let is_incomplete = items.failed > 0 || items.parked > 0 || batch.cancelled_by_client.is_some();
+    let is_incomplete = items.failed > 0 || items.parked > 0;
     let list = shell::command(&format!("rejudge items {id}"), tenant);
     is_incomplete.then(|| format!("some submissions got no new verdict; see `{list}`"))
 }

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::{CLIENT, STRANGER, api, submission, token_row};
 use crate::harness::app::{ApiOnly, TestApp};
+use crate::harness::seed::{TENANT, new_submission};
 
 /// An operator of the tenant `judge`.
 pub const OPERATOR: &str = "operator-secret-token";
@@ -144,6 +145,30 @@ async fn the_judges_back_end_cancels_its_own_submissions_and_no_others() {
     assert_eq!((&read["state"], &read["where"]["stage"]), (&json!("cancelled"), &json!("cancelled")));
     let admin = format!("/v1/admin/submissions/{id}:cancel");
     scene.act(OPERATOR, &admin, &Value::Null).await.problem(409);
+}
+
+#[actix::test]
+async fn only_an_operator_who_asks_for_it_cancels_a_rejudge() {
+    let scene = api().await;
+    for role in ["client", "operator"] {
+        token_row(&scene.pool, role, TENANT, role).await.expect("a token");
+    }
+    let id = scene.database.judged(new_submission("k"), "Accepted").await.submission;
+    scene.database.rejudge(id).await;
+
+    let path = format!("/v1/submissions/{id}:cancel");
+    let cancel = async |token: &str, query: &str| scene.act(token, &format!("{path}{query}"), &Value::Null).await;
+    for (token, query, status) in [
+        ("client", "", 409),
+        ("client", "?only_unjudged=true", 409),
+        ("client", "?only_unjudged=false", 403),
+        ("client", "?only_unjudged=no", 422),
+        ("operator", "", 409),
+    ] {
+        cancel(token, query).await.problem(status);
+    }
+    assert_eq!(scene.database.row("select state, generation from submissions").await, "pending 2");
+    assert_eq!(cancel("operator", "?only_unjudged=false").await.json_with(200)["state"], "judged");
 }
 
 #[actix::test]

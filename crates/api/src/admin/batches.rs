@@ -9,7 +9,6 @@ use judge_relay_store::OrUnknown;
 use judge_relay_store::operator::rejudge_batches as store;
 use judge_relay_store::operator::rejudge_batches::arrivals::Arrivals;
 use judge_relay_store::operator::rejudge_batches::blocked::BlockedRejudges;
-use judge_relay_store::operator::rejudge_batches::cancelled::CancelledRejudges;
 use judge_relay_store::operator::rejudge_batches::differences::ScoreChanges;
 use judge_relay_store::operator::rejudge_batches::replacements::Replacements;
 use judge_relay_store::operator::rejudge_batches::{BatchRow, Control};
@@ -80,9 +79,6 @@ pub struct BatchAnswer {
     /// For a comparison that's ready to apply or has been applied, the submissions that arrived in the meantime. Null
     /// in lists.
     pub arrived: Option<Arrivals>,
-    /// The rejudges that a client canceled, which means that the old verdict still counts. Null if there aren't any,
-    /// and in lists.
-    pub cancelled_by_client: Option<CancelledRejudges>,
     /// The rejudges that are blocked by a failing language or file. They count toward `open_max`. Null in lists.
     pub blocked: Option<Vec<BlockedRejudges>>,
 }
@@ -172,7 +168,6 @@ impl From<BatchRow> for BatchAnswer {
             failures: row.failures.into_iter().map(failure).collect(),
             overtaken: row.overtaken,
             arrived: row.arrived,
-            cancelled_by_client: row.cancelled_by_client,
             blocked: row.blocked,
         }
     }

@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::id_in;
-use crate::auth::Caller;
+use crate::auth::{Caller, Permission};
 use crate::call::{Call, Operate, Reply, Submit};
 use crate::idempotency::{REPLAYED, optional_key};
 use crate::query::{QueryString, query};
@@ -126,10 +126,9 @@ pub async fn cancel(call: Call<Operate>, id: web::Path<String>) -> Reply {
 query! {
     /// The condition of a cancel.
     pub struct CancelQuery {
-        /// Reject the request if the submission has a verdict. We recommend setting this, because otherwise you can
-        /// also cancel an operator's rejudge
-        #[param(value_type = Option<bool>)]
-        only_unjudged: bool = flag(),
+        /// Reject the request if the submission has a verdict, so that a rejudge is never canceled. This is true by
+        /// default, and only an operator or admin can set it to false
+        only_unjudged: Option<bool> = boolean(),
     }
 }
 
@@ -139,14 +138,20 @@ query! {
     params(("id" = Uuid, Path, description = "The submission's ID")),
     responses(
         (status = 200, description = "The submission won't be judged", body = CancelAnswer),
+        (status = 403, description = "The token's role can't submit, or can't set `only_unjudged` to false"),
         (status = 404, description = "The submission doesn't exist in this tenant"),
-        (status = 409,
-         description = "The submission is already judged or canceled, or you set `only_unjudged` and it has a verdict"),
+        (status = 409, description = "The submission already has a verdict or has been canceled"),
     ),
 )]
 pub async fn cancel_own(call: Call<Submit>, id: web::Path<String>, query: QueryString<CancelQuery>) -> Reply {
     let CancelQuery { only_unjudged } = query.read_lenient()?;
-    withdraw(&call.api, &call.caller, &id, Canceller::Client { only_unjudged }).await
+    let canceller = if only_unjudged.unwrap_or(true) {
+        Canceller::Client
+    } else {
+        call.caller.must(Permission::Operate)?;
+        Canceller::Operator
+    };
+    withdraw(&call.api, &call.caller, &id, canceller).await
 }
 
 async fn withdraw(api: &Api, caller: &Caller, id: &str, canceller: Canceller) -> Reply {

@@ -206,7 +206,6 @@ pub(super) async fn batch(context: &PageContext, id: &str) -> Result<Page, ApiEr
             }
         }
         @if let Some(replaces) = &batch.replaces { (replacements::section(context, replaces)) }
-        (cancelled_by_client(context, &batch).await?)
         (not_covered)
         (verdict_matrix::section(context, &batch))
         (differences)
@@ -245,16 +244,5 @@ async fn not_covered(context: &PageContext, batch: &BatchAnswer) -> Result<Marku
         p.alarm { (text) }
         p { (context.label(L::RejudgeArrived)) }
         div.facts { @for id in &found.examples { (names.show(context, *id)) } }
-    } })
-}
-
-async fn cancelled_by_client(context: &PageContext, batch: &BatchAnswer) -> Result<Markup, ApiError> {
-    let Some(cancelled) = &batch.cancelled_by_client else { return Ok(html! {}) };
-    let names = SubmissionNames::of(context, cancelled.submissions.iter().copied()).await?;
-    let patch = if batch.patched { " --patch FILE" } else { "" };
-    Ok(html! { section.sheet.stack data-key="cancelled-by-client" {
-        p.alarm { (context.named(L::CancelledByClient, &number(cancelled.count))) }
-        div.facts { @for id in &cancelled.submissions { (names.show(context, *id)) } }
-        p { (context.label(L::RepeatRejudges)) " " code { (cancelled.command) (patch) } }
     } })
 }

@@ -217,10 +217,6 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
             "评测机到沙箱的网络带宽已满；等待带宽的任务：{}",
             "增加槽位无济于事。请为评测机提供更快的网络，并检查其 CPU。请确认沙箱中有 `sha256sum`，且其缓存能容纳所有在用的测试数据。这不会拖慢文件较小的任务。",
         ],
-        RejudgeCancelled => [
-            "被客户端取消的重判：{} 个。重新执行：{}",
-            "这些提交仍以旧结果为准。若重判带有补丁，请用 `--patch` 加上。请让网站在取消时使用 `only_unjudged=true`。",
-        ],
         ComparisonWaiting => ["比较“{}”已等待决定 {}", "请查看差异，然后应用或放弃。在此之前仍以旧结果为准。"],
         CutoverInFuture => ["在 {} 之前，新提交都只做影子评测。", "如果不符合计划，请检查切换规则中的时间和时区。"],
         WebhookFailing => [

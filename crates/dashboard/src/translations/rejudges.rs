@@ -1,8 +1,6 @@
 //! Labels of a rejudge batch's page, and of the fields of a patch.
 
 labels! {
-    CancelledByClient "Canceled by a client, so the old verdict still counts: {}" "被客户端取消、仍以旧结果为准的重判：{} 个"
-    RepeatRejudges "To retry these rejudges, run:" "重新执行这些重判："
     BlockedByLanguage "Waiting, because no sandbox can judge {}: {}" "因没有沙箱能评测 {} 而等待：{} 个"
     BlockedByTestData "Waiting, because the judger can't fetch their test data: {}" "因评测机无法获取测试数据而等待：{} 个"
     BlockedHelp "They count toward the limit of {} concurrent rejudges, and they'll continue once the cause is fixed. The overview shows the error." "它们计入同时进行的重判上限（{} 个），修复后会继续。错误信息见总览。"

@@ -17,8 +17,8 @@ use crate::{Pool, StoreResult};
 pub enum Canceller {
     /// An operator, or the service itself.
     Operator,
-    /// The site's back end. With `only_unjudged`, a submission that has a verdict is refused.
-    Client { only_unjudged: bool },
+    /// The site's backend, which can't cancel a submission that has a verdict, and so can't stop a rejudge.
+    Client,
 }
 
 /// The maximum number of submissions that one transaction cancels.
@@ -41,7 +41,7 @@ pub async fn cancel_as(
     connection
         .transaction(async |connection| {
             let mut answers = withdraw_as(canceller, connection, tenant, &[id], by).await?;
-let Some((found, answered)) = answers.remove(&id) else {
+            let Some((found, answered)) = answers.remove(&id) else {
                 return Ok(Answered::Missing);
             };
             let outcome = match &answered {
@@ -50,7 +50,7 @@ let Some((found, answered)) = answers.remove(&id) else {
             };
             let details = serde_json::json!({
                 "tenant": tenant, "generation": found.lifecycle.generation, "state_before": found.lifecycle.state.as_str(),
-                "count": i32::from(outcome == DONE), "by_client": canceller != Canceller::Operator,
+                "count": i32::from(outcome == DONE),
             });
             let action = Action { actor: by, action: "submission.cancel", target: &id.to_string(), outcome, details };
             audit::record(connection, &action).await?;
@@ -104,8 +104,8 @@ async fn withdraw_as(
     by: &str,
 ) -> StoreResult<HashMap<SubmissionId, (LockedSubmission, Answered<Withdrawn>)>> {
     let decide = match canceller {
-        Canceller::Client { only_unjudged: true } => operator::cancel_unjudged,
-        _ => operator::cancel,
+        Canceller::Operator => operator::cancel,
+        Canceller::Client => operator::cancel_unjudged,
     };
     let found = lifecycle::lock(connection, tenant, ids).await?;
     let answer = |(id, row): (SubmissionId, LockedSubmission)| {

@@ -3,7 +3,6 @@
 
 mod batches;
 mod cancel;
-mod client_cancel;
 mod command_line;
 mod exclusions;
 mod filters;

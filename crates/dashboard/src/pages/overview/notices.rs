@@ -54,7 +54,6 @@ fn whom_to_ask(context: &PageContext, advice: Text) -> Option<L> {
             C::DeadLetters
             | C::LanguageUnknown
             | C::Quarantine
-            | C::RejudgeCancelled
             | C::ComparisonWaiting
             | C::OlderReplica
             | C::CheckerFailing

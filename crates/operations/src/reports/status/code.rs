@@ -76,7 +76,6 @@ named_enum! {
         LanePaused = "lane_paused",
         BacklogOld = "backlog_old",
         LinkFull = "link_full",
-        RejudgeCancelled = "rejudge_cancelled",
         ComparisonWaiting = "comparison_waiting",
         CutoverInFuture = "cutover_in_future",
         WebhookFailing = "webhook_failing",
@@ -219,7 +218,7 @@ impl NoticeCode {
             LanePaused => note(Lane, &[]),
             BacklogOld if is_severe => urgent(Lane, &[]),
             BacklogOld | LinkFull => note(Many, &[]),
-            RejudgeCancelled | ComparisonWaiting => note(Few, &[]),
+            ComparisonWaiting => note(Few, &[]),
             CutoverInFuture => note(Nobody, &[]),
             // Consumers of events
             WebhookFailing => urgent(Many, &[WebhookPaused, WebhookParked, ConsumerLag]),

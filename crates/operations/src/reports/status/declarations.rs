@@ -330,11 +330,6 @@ impl NoticeCode {
                  `sha256sum` is installed in the sandboxes and that their caches can hold all the test data in use. \
                  This doesn't hold up jobs with small files.",
             ],
-            RejudgeCancelled => [
-                "Rejudges cancelled by a client: {}. To rerun them: {}",
-                "The old verdicts still count. If the rejudge included a patch, add it with `--patch`. To prevent \
-                 this, have your site pass `only_unjudged=true` when it cancels a submission.",
-            ],
             ComparisonWaiting => [
                 "The comparison “{}” has been waiting {} for a decision",
                 "Review the differences, then apply or discard them. Until you do, the old verdicts still count.",

@@ -33,7 +33,6 @@ use judge_relay_store::delivery::lanes::{self, LaneReport};
 use judge_relay_store::events::quarantine;
 use judge_relay_store::events::webhooks::endpoints::{self, WebhookEndpoint};
 use judge_relay_store::operator::dead_letters::{self, DeadLetterFilter, Group, TenantScope};
-use judge_relay_store::operator::rejudge_batches::cancelled::{self, CancelledRejudges};
 use judge_relay_store::operator::rejudge_batches::undecided::{self, Undecided};
 use judge_relay_store::operator::tokens::{self as stored_tokens, ExpiringToken};
 use judge_relay_store::reports::stalls::{self as stored_stalls, Stalls};
@@ -81,8 +80,6 @@ pub struct Facts {
     tokens: Vec<ExpiringToken>,
     #[serde(skip)]
     comparisons: Vec<Undecided>,
-    #[serde(skip)]
-    cancelled_rejudges: Vec<CancelledRejudges>,
     #[serde(skip)]
     live_from: Option<DateTime<Utc>>,
     /// Of all tenants; `controller` has only the reader's.
@@ -137,7 +134,6 @@ impl Facts {
             webhooks: endpoints::list(pool, Some(whose.tenant)).await?,
             tokens: stored_tokens::expiring(pool, Some(whose.tenant)).await?,
             comparisons: undecided::list(pool, whose.tenant).await?,
-            cancelled_rejudges: cancelled::list(pool, whose.tenant, None).await?,
             live_from: cutover::rule(pool, whose.tenant).await?.live_from,
             all_failed_checkers,
             of_other_tenants: Vec::new(),
@@ -290,11 +286,6 @@ impl Facts {
             let more = if self.quarantined >= QUARANTINE_COUNTED { "+" } else { "" };
             let values = [Argument::Verbatim(format!("{}{more}", self.quarantined))];
             found.push(Notice::new(C::Quarantine, values).on("quarantine"));
-        }
-        for cancelled in &self.cancelled_rejudges {
-            let values = [Argument::count(cancelled.count), Argument::verbatim(&cancelled.command)];
-            let note = Notice::new(C::RejudgeCancelled, values);
-            found.push(Notice { page: cancelled.batch.map(|id| format!("rejudges/{id}")), ..note });
         }
         for batch in &self.comparisons {
             let name = Argument::Verbatim(batch.reason.clone().unwrap_or_else(|| batch.id.to_string()));

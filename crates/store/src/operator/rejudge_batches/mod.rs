@@ -6,7 +6,6 @@
 
 pub mod arrivals;
 pub mod blocked;
-pub mod cancelled;
 pub mod differences;
 pub mod items;
 pub mod patch_check;
@@ -303,9 +302,6 @@ json_row! {
         /// What a comparison has missed. Not in lists.
         #[serde(default)]
         pub arrived: Option<arrivals::Arrivals>,
-        /// Its rejudges that a client has cancelled. Not in lists.
-        #[serde(default)]
-        pub cancelled_by_client: Option<cancelled::CancelledRejudges>,
         /// Its rejudges that wait for a repair. Not in lists.
         #[serde(skip_deserializing)]
         pub blocked: Option<Vec<blocked::BlockedRejudges>>,
@@ -328,7 +324,6 @@ pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Bat
     let batch: BatchRow = decoded(&text)?;
     let replaces = Some(replacements::of(pool, id).await?);
     let arrived = arrivals::since(pool, tenant, &batch).await?;
-    let cancelled_by_client = cancelled::list(pool, tenant, Some(id)).await?.pop();
     let blocked = Some(blocked::of(pool, id).await?);
-    Ok(Some(BatchRow { arrived, blocked, replaces, cancelled_by_client, ..batch }))
+    Ok(Some(BatchRow { arrived, blocked, replaces, ..batch }))
 }
