@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use actix_web::http::header::AUTHORIZATION;
 use actix_web::{HttpMessage, HttpRequest};
+use chrono::{DateTime, Utc};
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_operations::common::redaction::{Clearance, Redact};
 use judge_relay_operations::operator::tokens::{ENVIRONMENT_ADMIN, Role};
@@ -79,6 +80,8 @@ pub struct Caller {
     pub is_environment_admin: bool,
     /// May it control the lanes and actors that all tenants share?
     pub shared_controls: bool,
+    /// When the token expires.
+    pub expires_at: Option<DateTime<Utc>>,
 }
 
 impl Caller {
@@ -142,7 +145,14 @@ pub async fn holder(api: &Api, token: &str) -> Result<Caller, ApiError> {
     let hash = hash_of(token);
     if api.admin_token_hashes.iter().any(|admin| bool::from(admin.ct_eq(&hash))) {
         let (name, tenant) = (ENVIRONMENT_ADMIN.to_owned(), api.admin_tenant.clone());
-        return Ok(Caller { name, tenant, role: Role::Admin, is_environment_admin: true, shared_controls: true });
+        return Ok(Caller {
+            name,
+            tenant,
+            role: Role::Admin,
+            is_environment_admin: true,
+            shared_controls: true,
+            expires_at: None,
+        });
     }
     let remembered = api.tokens.get(&hash, Instant::now());
     let found = match remembered {
@@ -171,6 +181,7 @@ fn caller_of(row: Token) -> Result<Caller, ApiError> {
         role,
         is_environment_admin: false,
         shared_controls: row.shared_controls,
+        expires_at: row.expires_at,
     })
 }
 
@@ -263,7 +274,14 @@ mod tests {
 
     fn someone(name: &str) -> Caller {
         let (name, tenant) = (name.to_owned(), "t".to_owned());
-        Caller { name, tenant, role: Role::Client, is_environment_admin: false, shared_controls: false }
+        Caller {
+            name,
+            tenant,
+            role: Role::Client,
+            is_environment_admin: false,
+            shared_controls: false,
+            expires_at: None,
+        }
     }
 
     fn number(n: usize) -> [u8; 32] {

@@ -8,6 +8,7 @@ use actix_web::error::{PayloadError, ResponseError};
 use actix_web::http::header::{ALLOW, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use actix_web::http::{Method, StatusCode};
 use actix_web::{HttpResponse, HttpResponseBuilder};
+use chrono::{DateTime, SecondsFormat, Utc};
 use judge_relay_operations::delivery::health::cause_of;
 use judge_relay_operations::reports::status::code_of;
 use judge_relay_operations::{InvalidField, OperationError};
@@ -41,6 +42,8 @@ pub enum ApiError {
     Forbidden(&'static str),
     /// 403: the token may not control what all tenants share.
     NeedsSharedControls,
+    /// 403: a token would be valid after the caller's has expired, which happens at this time.
+    OutlivesCaller(DateTime<Utc>),
     /// 403: a browser session was used from outside our own pages.
     NotFromOurPages,
     /// 404: no such route.
@@ -149,7 +152,10 @@ impl ApiError {
         match self {
             ApiError::BadBody(_) => StatusCode::BAD_REQUEST,
             ApiError::Unauthenticated => StatusCode::UNAUTHORIZED,
-            ApiError::Forbidden(_) | ApiError::NeedsSharedControls | ApiError::NotFromOurPages => StatusCode::FORBIDDEN,
+            ApiError::Forbidden(_)
+            | ApiError::NeedsSharedControls
+            | ApiError::OutlivesCaller(_)
+            | ApiError::NotFromOurPages => StatusCode::FORBIDDEN,
             ApiError::NoSuchRoute | ApiError::NotFound(_) | ApiError::NoSuchName(..) => StatusCode::NOT_FOUND,
             ApiError::MethodNotAllowed(_) => StatusCode::METHOD_NOT_ALLOWED,
             ApiError::UrlInvalid => StatusCode::NOT_FOUND,
@@ -207,6 +213,7 @@ impl ApiError {
             ApiError::Unauthenticated => ("unauthenticated", "A valid bearer token is needed"),
             ApiError::Forbidden(_) => ("forbidden", "The token's role does not allow this"),
             ApiError::NeedsSharedControls => ("forbidden", "The token lacks the right shared_controls"),
+            ApiError::OutlivesCaller(_) => ("forbidden", "The token would outlive your own"),
             ApiError::Busy | ApiError::TooManyUploads => ("busy", "Too many request bodies are in progress"),
             ApiError::TooManyGradings => ("busy", "Too many gradings are in progress"),
             ApiError::NotFromOurPages => ("not-from-our-pages", "The request does not come from the dashboard"),
@@ -293,6 +300,11 @@ impl ApiError {
                  the right to control them, run `judge-relay tokens --tenant TENANT set NAME --shared-controls`, or send \
                  PATCH /v1/admin/tokens/NAME with {\"shared_controls\": true} and JUDGE_RELAY_ADMIN_TOKEN."
                 .to_owned(),
+            ApiError::OutlivesCaller(own_expiry) => format!(
+                "Your token expires at {}, so you can't create, extend or rotate a token that's valid after that. Set \
+                 expires_at to that time or earlier, or ask an admin whose token lasts longer.",
+                own_expiry.to_rfc3339_opts(SecondsFormat::Secs, true)
+            ),
             ApiError::Busy => format!(
                 "Nothing was changed. Send the request again in {RETRY_AFTER_SECONDS} seconds. If this happens often, send \
                  fewer large requests at once, or raise JUDGE_RELAY_BODY_BYTES."
@@ -449,6 +461,7 @@ impl From<OperationError> for ApiError {
             OperationError::TokenNameTaken(_) => ApiError::TokenNameTaken,
             OperationError::Forbidden(roles) => ApiError::Forbidden(roles),
             OperationError::NeedsSharedControls => ApiError::NeedsSharedControls,
+            OperationError::OutlivesCaller(own_expiry) => ApiError::OutlivesCaller(own_expiry),
             OperationError::TooManyRuns => ApiError::TooManyRuns,
             OperationError::Store(error) => error.into(),
         }

@@ -7,7 +7,7 @@ use std::fmt;
 use actix_web::{HttpResponse, web};
 use chrono::{DateTime, Utc};
 use judge_relay_operations::common::command::Nullable;
-use judge_relay_operations::operator::tokens::{self, Authority, NewToken, Role, TokenSettings};
+use judge_relay_operations::operator::tokens::{self, Authority, NewToken, Role, TokenSettings, WhichToken};
 use judge_relay_store::operator::tokens::{self as store, Token, TokenReport};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -47,13 +47,13 @@ impl fmt::Debug for MadeToken {
     request_body(content = NewToken),
     responses(
         (status = 201, description = "The token, which is shown only once", body = MadeToken),
-        (status = 403, description = "The caller isn't an administrator of that tenant"),
+        (status = 403,
+            description = "The caller isn't an administrator of that tenant, or the token would outlive the caller's"),
         (status = 409, description = "A live token already has this name"),
     ),
 )]
 pub async fn make(call: Call<ManageTokens>, body: web::Payload) -> Reply {
-    let authority =
-        Authority { any_tenant: call.caller.is_environment_admin, shared_controls: call.caller.shared_controls };
+    let authority = Authority { any_tenant: call.caller.is_environment_admin, ..authority(&call)? };
     created(tokens::create(call.session(), authority, call.command(body).await?).await?)
 }
 
@@ -81,12 +81,15 @@ pub async fn list(call: Call<ManageTokens>) -> Reply {
 }
 
 /// Creates a second live token with the same name, tenant, role and settings. Both tokens are valid until you revoke
-/// the older one.
+/// one of them.
 #[utoipa::path(
     post, path = "/v1/admin/tokens/{name}:rotate", tag = "tokens",
     params(("name" = String, Path, description = "The token's name")),
     responses(
         (status = 201, description = "The new token, which is shown only once", body = MadeToken),
+        (status = 403,
+            description = "The caller isn't an administrator, or the token has `shared_controls` and the caller \
+                doesn't, or it would outlive the caller's"),
         (status = 404, description = "There isn't a live token with this name"),
         (status = 409, description = "Two live tokens already have this name, or the token has expired"),
     ),
@@ -107,7 +110,7 @@ pub async fn rotate(call: Call<ManageTokens>, name: web::Path<String>) -> Reply 
         (status = 200, description = "The updated settings", body = TokenSettings),
         (status = 403,
             description = "The caller isn't an administrator, or the token would have `shared_controls` and the caller \
-                doesn't"),
+                doesn't, or it would be extended beyond the caller's expiration date"),
         (status = 404, description = "There isn't a live token with this name"),
         (status = 409, description = "A token with this role can't have `shared_controls`"),
     ),
@@ -124,32 +127,35 @@ pub async fn set_token(call: Call<ManageTokens>, name: web::Path<String>, body: 
 fn authority(call: &Call<ManageTokens>) -> Result<Authority, ApiError> {
     let Call { caller, request, .. } = call;
     let any_tenant = caller.is_environment_admin && tenant_asked_for(request)?.is_none();
-    Ok(Authority { any_tenant, shared_controls: caller.shared_controls })
+    Ok(Authority { any_tenant, shared_controls: caller.shared_controls, expires_at: caller.expires_at })
 }
 
 query! {
     /// Which tokens of a name.
     pub struct RevokeQuery {
-        /// Set this to `older` to revoke only the older of two tokens. By default, all tokens with this name are
-        /// revoked
-        which: Option<String> = word(&["older"]),
+        /// Which token to revoke, `older` or `newer`. This is required if two tokens have the name, and it's rejected
+        /// if only one does
+        which: Option<String> = word(&["older", "newer"]),
     }
 }
 
-/// Revokes the live tokens with a given name, or only the older of two. A replica that has cached a token may keep
-/// accepting it for up to ten seconds.
+/// Revokes a token. A replica that has cached the token may keep accepting it for up to ten seconds.
 #[utoipa::path(
     delete, path = "/v1/admin/tokens/{name}", tag = "tokens",
     params(("name" = String, Path, description = "The token's name")),
     responses(
-        (status = 204, description = "The tokens were revoked"),
+        (status = 204, description = "The token was revoked"),
         (status = 404, description = "There isn't a live token with this name"),
-        (status = 409, description = "There's only one token with this name"),
+        (status = 409, description = "Two tokens have this name and `which` is missing, or only one does and it's set"),
     ),
 )]
 pub async fn revoke(call: Call<ManageTokens>, name: web::Path<String>, query: QueryString<RevokeQuery>) -> Reply {
-    let is_older_meant = query.read()?.which.is_some();
-    tokens::revoke(call.session(), authority(&call)?, &name, is_older_meant).await?;
+    let which = match query.read()?.which.as_deref() {
+        None => WhichToken::Only,
+        Some("older") => WhichToken::Older,
+        Some(_) => WhichToken::Newer,
+    };
+    tokens::revoke(call.session(), authority(&call)?, &name, which).await?;
     call.api.tokens.forget(&name);
     Ok(HttpResponse::NoContent().finish())
 }

@@ -192,6 +192,7 @@ pub(super) fn refusal(error: OperationError) -> StoreResult<CommandOutput> {
         OperationError::TokenNameTaken(name) => format!("a live token is called {name}; rotate or revoke it"),
         OperationError::Forbidden(roles) => format!("this needs one of the roles {roles}"),
         OperationError::NeedsSharedControls => "this needs the right shared_controls".to_owned(),
+        OperationError::OutlivesCaller(own_expiry) => format!("the token must expire by {}", time(own_expiry)),
         OperationError::TooManyRuns => {
             format!("the tenant has {} unfinished runs; try again shortly", judge_relay_store::problems::runs::OPEN_MAX)
         }

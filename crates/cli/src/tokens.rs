@@ -7,7 +7,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use judge_relay_operations::common::command::Nullable;
 use judge_relay_operations::common::fields::parse_time;
 use judge_relay_operations::operator::tokens::rules::{expiry_problem, name_problem};
-use judge_relay_operations::operator::tokens::{self, Authority, NewToken, Role, TokenSettings};
+use judge_relay_operations::operator::tokens::{self, Authority, NewToken, Role, TokenSettings, WhichToken};
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_store::operator::tokens::{self as store, Token, TokenReport};
 
@@ -15,7 +15,7 @@ use super::operation::{self, CommandOutput, Operation, table, time};
 use super::values::with_midnight;
 
 /// Whoever has the database's URL has every right, but names the tenant.
-const AUTHORITY: Authority = Authority { any_tenant: false, shared_controls: true };
+const AUTHORITY: Authority = Authority { any_tenant: false, shared_controls: true, expires_at: None };
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -53,19 +53,24 @@ enum Verb {
     },
     /// Create a second token with the same name, tenant, role and settings.
     ///
-    /// Both tokens are valid until you revoke the older one.
+    /// Both tokens are valid until you revoke one of them.
     Rotate {
         /// The token's name.
         name: String,
     },
-    /// Revoke every active token with a given name.
+    /// Revoke a token.
+    ///
+    /// After a rotation, two tokens have the same name, and you have to choose one with --older or --newer.
     #[command(visible_alias = "delete")]
     Revoke {
         /// The token's name.
         name: String,
-        /// Revoke only the older of the two tokens.
+        /// Revoke the older of the two tokens, which completes the rotation.
         #[arg(long)]
         older: bool,
+        /// Revoke the newer of the two tokens, which undoes the rotation.
+        #[arg(long, conflicts_with = "older")]
+        newer: bool,
     },
 }
 
@@ -152,8 +157,13 @@ async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
         Verb::Rotate { name } => {
             made(&tokens::rotate(session, AUTHORITY, name).await.map_err(|error| missing(error, name))?)
         }
-        Verb::Revoke { name, older } => {
-            tokens::revoke(session, AUTHORITY, name, *older).await.map_err(|error| missing(error, name))?;
+        Verb::Revoke { name, older, newer } => {
+            let which = match (older, newer) {
+                (true, _) => WhichToken::Older,
+                (_, true) => WhichToken::Newer,
+                _ => WhichToken::Only,
+            };
+            tokens::revoke(session, AUTHORITY, name, which).await.map_err(|error| missing(error, name))?;
             let text = format!("revoked; replicas that have cached {name} may accept it for up to ten more seconds");
             CommandOutput::of(&serde_json::json!({ "name": name, "outcome": "revoked" }), text, true)
         }

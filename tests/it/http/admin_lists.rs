@@ -121,7 +121,9 @@ async fn two_tokens_of_one_name_live_until_the_older_is_revoked() {
     assert_eq!(scene.get("/v1/submissions", &newer).await.status, 200);
     scene.send("DELETE", &format!("{tokens}/ci?which=older"), ADMIN, &[], "").await.problem(409);
     assert_eq!(scene.send("POST", &rotate, ADMIN, &[], "").await.status, 201, "and so on");
-    assert_eq!(scene.send("DELETE", &format!("{tokens}/ci"), ADMIN, &[], "").await.status, 204);
+    for which in ["?which=older", ""] {
+        assert_eq!(scene.send("DELETE", &format!("{tokens}/ci{which}"), ADMIN, &[], "").await.status, 204);
+    }
     assert_eq!(listed().await, [], "both are gone");
     assert!(!scene.get("/v1/admin/audit", ADMIN).await.text.contains(SOURCE));
 }

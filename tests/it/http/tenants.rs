@@ -4,7 +4,7 @@ use actix::{Actor, Arbiter, Context, Supervised};
 use futures_util::future::join_all;
 use judge_relay_protocol::controller::answer::{Answer as ControllerAnswer, Response};
 use judge_relay_store::delivery::controller;
-use judge_relay_store::operator::tokens::{self, Manager, Settings, TokenChange, TokenRefusal};
+use judge_relay_store::operator::tokens::{self, Manager, Settings, TokenChange, TokenRefusal, WhichToken};
 use judge_relay_supervision::{ActorHandle, PassLoop, Registry, supervise};
 use serde_json::{Value, json};
 
@@ -127,12 +127,12 @@ async fn an_administrator_without_shared_controls_cannot_obtain_them() {
 #[actix::test]
 async fn the_store_itself_changes_no_token_of_another_tenant() {
     let scene = scene().await;
-    let by = Manager { name: "ann", tenant: Some("judge"), shared_controls: true };
+    let by = Manager { name: "ann", tenant: Some("judge"), shared_controls: true, expires_at: None };
     for change in [
         TokenChange::Rotate(&[0; 32]),
         TokenChange::Set(Settings::default()),
-        TokenChange::RevokeOlder,
-        TokenChange::Revoke,
+        TokenChange::Revoke(WhichToken::Older),
+        TokenChange::Revoke(WhichToken::Only),
     ] {
         assert_eq!(
             tokens::change(&scene.pool, by, "client of other", change).await.unwrap(),

@@ -5,7 +5,7 @@ use judge_relay_operations::reports::status::{Facts, Notice};
 use judge_relay_protocol::token::hash_of;
 use judge_relay_store::Pool;
 use judge_relay_store::operator::dead_letters::TenantScope;
-use judge_relay_store::operator::tokens::{self, Manager, TokenChange};
+use judge_relay_store::operator::tokens::{self, Manager, TokenChange, WhichToken};
 
 use super::{CLIENT, api, token_row};
 use crate::harness::database::{TestDatabase, connect, rows};
@@ -62,20 +62,20 @@ async fn a_rotation_makes_no_token_short() {
     token_row(&database.pool, CLIENT, "judge", "client").await.unwrap();
     database.execute("update api_tokens set created_at = now() - interval '1 year'").await;
     let change = async |change: TokenChange<'_>| {
-        let manager = Manager { name: "ann", tenant: None, shared_controls: true };
+        let manager = Manager { name: "ann", tenant: None, shared_controls: true, expires_at: None };
         tokens::change(&database.pool, manager, "client of judge", change).await.unwrap().unwrap();
     };
     let use_until_tomorrow = "update api_tokens set last_used_at = now(), expires_at = now() + interval '1 day'";
 
     for successor in ["second", "third"] {
         change(TokenChange::Rotate(&hash_of(successor))).await;
-        change(TokenChange::RevokeOlder).await;
+        change(TokenChange::Revoke(WhichToken::Older)).await;
     }
     database.execute(use_until_tomorrow).await;
     assert!(notice(&database.pool, "judge").await.is_some());
 
     // The next exam's token has only the name in common with them.
-    change(TokenChange::Revoke).await;
+    change(TokenChange::Revoke(WhichToken::Only)).await;
     token_row(&database.pool, "new", "judge", "client").await.unwrap();
     database.execute(use_until_tomorrow).await;
     assert_eq!(notice(&database.pool, "judge").await, None);

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::{ADMIN, CLIENT, OLD_ADMIN, api, submission};
 use crate::harness::app::{Answer, ApiOnly, TestApp};
+use crate::harness::database::{connect, until};
 
 async fn make(scene: &TestApp<ApiOnly>, by: &str, body: &Value) -> Answer {
     scene.send("POST", "/v1/admin/tokens", by, &[], body.to_string()).await
@@ -29,6 +30,88 @@ async fn a_made_token_works_until_it_is_deleted() {
     delete(&scene, ADMIN, "ci").await.problem(404);
     let again = make(&scene, ADMIN, &json!({"name": "ci", "tenant": "judge", "role": "client"})).await;
     assert_eq!(again.status, 201, "the name is free again");
+}
+
+async fn rotate(scene: &TestApp<ApiOnly>, by: &str, name: &str) -> Answer {
+    scene.send("POST", &format!("/v1/admin/tokens/{name}:rotate"), by, &[], "").await
+}
+
+fn secret(created: &Answer) -> String {
+    created.json_with(201)["token"].as_str().expect("a token").to_owned()
+}
+
+#[actix::test]
+async fn a_lost_replacement_can_be_revoked() {
+    let scene = api().await;
+    let older = secret(&make(&scene, ADMIN, &json!({"name": "ci", "tenant": "judge", "role": "client"})).await);
+    let newer = secret(&rotate(&scene, ADMIN, "ci").await);
+    let page = scene.visit("/dashboard/tokens?tenant=judge", ADMIN).await.text;
+    assert!(page.contains("tokens/ci?which=older") && page.contains("tokens/ci?which=newer"), "{page}");
+
+    delete(&scene, ADMIN, "ci").await.problem(409);
+    delete(&scene, ADMIN, "ci?which=both").await.problem(422);
+    assert_eq!(scene.get("/v1/submissions", &newer).await.status, 200);
+    assert_eq!(delete(&scene, ADMIN, "ci?which=newer").await.status, 204);
+    delete(&scene, ADMIN, "ci?which=newer").await.problem(409);
+    scene.get("/v1/submissions", &newer).await.problem(401);
+    assert_eq!(scene.get("/v1/submissions", &older).await.status, 200);
+    assert_eq!(rotate(&scene, ADMIN, "ci").await.status, 201);
+}
+
+#[actix::test]
+async fn a_revocation_that_waits_for_a_rotation_sees_both_tokens() {
+    let scene = api().await;
+    make(&scene, ADMIN, &json!({"name": "ci", "tenant": "judge", "role": "client"})).await;
+    let colleague = connect(scene.database_url()).await;
+    let rotation = "begin;
+        select from api_tokens where name = 'ci' for update;
+        insert into api_tokens (token_hash, name, tenant, role, place) values (sha256('new'), 'ci', 'judge', 'client', 2)";
+    colleague.batch_execute(rotation).await.expect("a successor");
+    let commit = async {
+        let waiting =
+            "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'";
+        until(&scene.database.client, waiting, "1").await;
+        colleague.batch_execute("commit").await.expect("a commit");
+    };
+    let (answer, ()) = tokio::join!(delete(&scene, ADMIN, "ci"), commit);
+    answer.problem(409);
+}
+
+#[actix::test]
+async fn an_expiring_admin_grants_nothing_that_outlives_it() {
+    const EARLIER: Option<&str> = Some("2098-12-31T23:59:59Z");
+    const OWN: Option<&str> = Some("2099-01-01T00:00:00Z");
+    const LATER: Option<&str> = Some("2099-01-01T00:00:01Z");
+    let scene = api().await;
+    let body = |name: &str, expires_at: Option<&str>| json!({"name": name, "tenant": "judge", "role": "admin", "shared_controls": false, "expires_at": expires_at});
+    let guest = secret(&make(&scene, ADMIN, &body("guest", OWN)).await);
+    make(&scene, ADMIN, &body("lasting", None)).await.json_with(201);
+
+    for expires_at in [None, LATER] {
+        let refusal = make(&scene, &guest, &body("helper", expires_at)).await.problem(403);
+        assert!(refusal["detail"].as_str().expect("a text").contains("2099-01-01T00:00:00Z"), "{refusal}");
+    }
+    make(&scene, &guest, &body("helper", OWN)).await.json_with(201);
+
+    rotate(&scene, &guest, "lasting").await.problem(403);
+    let page = scene.visit("/dashboard/tokens", &guest).await.text;
+    assert!(page.contains("helper:rotate") && !page.contains("lasting:rotate"), "{page}");
+    let successor = secret(&rotate(&scene, &guest, "guest").await);
+
+    for (name, expires_at, status) in [
+        ("guest", None, 403),
+        ("guest", LATER, 403),
+        ("helper", EARLIER, 200),
+        ("helper", LATER, 403),
+        ("helper", OWN, 200),
+        // Shortening a token grants nothing.
+        ("lasting", LATER, 200),
+        ("lasting", None, 403),
+    ] {
+        let change = json!({"expires_at": expires_at}).to_string();
+        let answer = scene.send("PATCH", &format!("/v1/admin/tokens/{name}"), &successor, &[], change).await;
+        assert_eq!(answer.status, status, "{name} until {expires_at:?}: {answer:?}");
+    }
 }
 
 #[actix::test]

@@ -60,6 +60,10 @@ async fn a_token_is_made_replaced_and_revoked_and_the_record_says_who_did() {
     let database = TestDatabase::fresh().await;
     let (made, _) = json_of(&database, &["tokens", "--json", "make", "backend", "--role", "client"]);
     let older = hash_of(made["token"].as_str().unwrap());
+    assert!(run(&database, &["tokens", "rotate", "backend"]).status.success());
+    assert_eq!(run(&database, &["tokens", "revoke", "backend"]).status.code(), Some(1));
+    assert!(run(&database, &["tokens", "revoke", "backend", "--newer"]).status.success());
+    assert_eq!(find(&database.pool, &[older]).await.unwrap().len(), 1);
     let (successor, _) = json_of(&database, &["tokens", "--json", "rotate", "backend"]);
     let newer = hash_of(successor["token"].as_str().unwrap());
     assert!(text(&database, &["tokens", "list"]).contains("has a successor"));
@@ -71,7 +75,7 @@ async fn a_token_is_made_replaced_and_revoked_and_the_record_says_who_did() {
     assert_eq!(run(&database, &["tokens", "make", "environment-admin", "--role", "admin"]).status.code(), Some(2));
     let (record, _) = json_of(&database, &["audit", "--json", "--actor", "command line of ann", "--action", "token"]);
     let actions: Vec<&Value> = record.as_array().unwrap().iter().map(|action| &action["action"]).collect();
-    assert_eq!(actions, ["token.revoke", "token.rotate", "token.create"]);
+    assert_eq!(actions, ["token.revoke", "token.rotate", "token.revoke", "token.rotate", "token.create"]);
 }
 
 #[tokio::test]

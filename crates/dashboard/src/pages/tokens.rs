@@ -4,7 +4,7 @@ use judge_relay_api::auth::Permission;
 use judge_relay_api::error::ApiError;
 use judge_relay_operations::operator::tokens::Role;
 use judge_relay_store::operator::tokens as store;
-use judge_relay_store::operator::tokens::TokenReport;
+use judge_relay_store::operator::tokens::{TokenReport, is_later};
 use maud::{Markup, html};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
@@ -63,24 +63,27 @@ fn table(context: &PageContext, tokens: &[TokenReport]) -> Markup {
     }
 }
 
-/// A token that has a successor, has expired, or has a right that the reader lacks can only be revoked.
+/// A token can only be revoked if it's one of two, has expired, or has a permission or a lifetime that the reader lacks.
 fn ways(context: &PageContext, token: &TokenReport, tokens: &[TokenReport]) -> Markup {
     let name = utf8_percent_encode(&token.name, NON_ALPHANUMERIC).to_string();
     let has_two = tokens.iter().filter(|other| other.name == token.name).count() > 1;
-    let (which, revoke) = if token.is_replaced { ("?which=older", L::RevokeOlderToken) } else { ("", L::RevokeToken) };
+    let (which, revoke) = match (has_two, token.is_replaced) {
+        (false, _) => ("", L::RevokeToken),
+        (true, true) => ("?which=older", L::RevokeOlderToken),
+        (true, false) => ("?which=newer", L::RevokeNewerToken),
+    };
     let is_expired = token.expires_at.is_some_and(|at| at <= context.now);
+    let outlives_reader = is_later(token.expires_at, context.caller.expires_at);
     html! {
-        @if !has_two && !is_expired && (context.may_control() || !token.shared_controls) {
+        @if !has_two && !is_expired && !outlives_reader && (context.may_control() || !token.shared_controls) {
             form.act data-url=(context.api(&format!("admin/tokens/{name}:rotate"))) data-reveal="token"
                 data-confirm=(context.named(L::RotateToken, &token.name)) data-ask=(context.label(L::RotateAsks)) {
                 button.plain { (context.label(L::Rotate)) }
             }
         }
-        @if !has_two || token.is_replaced {
-            form.act data-method="DELETE" data-url=(context.api(&format!("admin/tokens/{name}{which}")))
-                data-confirm=(context.named(revoke, &token.name)) data-ask=(context.label(L::RevokeAsks)) {
-                button.danger { (context.label(L::Revoke)) }
-            }
+        form.act data-method="DELETE" data-url=(context.api(&format!("admin/tokens/{name}{which}")))
+            data-confirm=(context.named(revoke, &token.name)) data-ask=(context.label(L::RevokeAsks)) {
+            button.danger { (context.label(L::Revoke)) }
         }
     }
 }

@@ -342,6 +342,7 @@ labels! {
     RotateToken "Replace token {}" "替换令牌 {}"
     RevokeToken "Revoke token {}" "吊销令牌 {}"
     RevokeOlderToken "Revoke the older token {}" "吊销较旧的令牌 {}"
+    RevokeNewerToken "Revoke the newer token {}" "吊销较新的令牌 {}"
     // Used by the script.
     Question "{}?" "{}？"
     GoBack "Go back" "返回"
@@ -411,7 +412,7 @@ labels! {
     LastUsed "Last used" "最近使用"
     Replaced "has a successor" "已有后继"
     Rotate "Replace" "替换"
-    RotateAsks "This creates a second token with the same name and shows it once. Both are valid until you revoke the older one." "将创建同名的第二个令牌，仅显示一次。在吊销旧令牌之前两者都有效。"
+    RotateAsks "This creates a second token with the same name and shows it once. Both are valid until you revoke one of them." "将创建同名的第二个令牌，仅显示一次。在吊销其中一个之前两者都有效。"
     Revoke "Revoke" "吊销"
     RevokeAsks "Requests that use this token will be rejected within ten seconds." "使用它的请求将在十秒内被拒绝。"
 }

@@ -1,5 +1,6 @@
 //! Why an operation did nothing. Each front end turns this into its own status code or exit code.
 
+use chrono::{DateTime, Utc};
 use judge_relay_store::audit::Answered;
 use judge_relay_store::{OwnRule, RefusedRows, StoreError};
 use uuid::Uuid;
@@ -27,6 +28,8 @@ pub enum OperationError {
     Forbidden(&'static str),
     /// The operator may not control what all tenants share, or give that right.
     NeedsSharedControls,
+    /// A token would be valid after the operator's own has expired, which happens at this time.
+    OutlivesCaller(DateTime<Utc>),
     /// The tenant or the user has as many unfinished runs as are allowed.
     TooManyRuns,
     Store(StoreError),

@@ -8,6 +8,7 @@ use chrono::{DateTime, Utc};
 pub use judge_relay_protocol::token::Role;
 use judge_relay_protocol::token::hash_of;
 use judge_relay_store::StoreError;
+pub use judge_relay_store::operator::tokens::WhichToken;
 use judge_relay_store::operator::tokens::{
     self as store, Manager, Settings, Token, TokenChange, TokenRefusal, TokenRow,
 };
@@ -37,7 +38,8 @@ command! {
         /// Whether the token can control the lanes and actors, which all tenants share. If you leave this out, operator
         /// and admin tokens get this permission as long as there's only one tenant.
         pub shared_controls: Option<bool>,
-        /// When the token expires. By default, it never does.
+        /// When the token expires. By default, it never does. If your own token expires, you must specify a time that
+        /// isn't later than that.
         pub expires_at: Option<DateTime<Utc>>,
     }
 }
@@ -68,6 +70,15 @@ pub struct Authority {
     pub any_tenant: bool,
     /// Also those that have the right `shared_controls`.
     pub shared_controls: bool,
+    /// When the operator's own token expires.
+    pub expires_at: Option<DateTime<Utc>>,
+}
+
+impl Authority {
+    fn manager(self, session: Session<'_>) -> Manager<'_> {
+        let tenant = (!self.any_tenant).then_some(session.tenant);
+        Manager { name: session.by, tenant, shared_controls: self.shared_controls, expires_at: self.expires_at }
+    }
 }
 
 fn validate(new: NewToken, validation: &mut Validation) -> NewToken {
@@ -89,6 +100,7 @@ pub async fn create(session: Session<'_>, authority: Authority, input: Input<New
     if shared_controls == Some(true) && !authority.shared_controls {
         return Err(OperationError::NeedsSharedControls);
     }
+    authority.manager(session).check_expiry(expires_at).map_err(refused)?;
     let (row, secret) = (TokenRow { name, tenant, role }, fresh_token());
     let settings = Settings { shared_controls, expires_at: Some(expires_at) };
     let created = session.store(store::create(session.pool, session.by, &row, settings, &hash_of(&secret))).await;
@@ -123,19 +135,22 @@ pub async fn rotate(session: Session<'_>, authority: Authority, name: &str) -> O
     Ok((change(session, authority, name, TokenChange::Rotate(&hash_of(&secret))).await?, secret))
 }
 
-/// Revokes the live tokens of a name, or only the older of two.
-pub async fn revoke(session: Session<'_>, authority: Authority, name: &str, only_older: bool) -> Outcome<Token> {
-    change(session, authority, name, if only_older { TokenChange::RevokeOlder } else { TokenChange::Revoke }).await
+/// Revokes one of the live tokens of a name.
+pub async fn revoke(session: Session<'_>, authority: Authority, name: &str, which: WhichToken) -> Outcome<Token> {
+    change(session, authority, name, TokenChange::Revoke(which)).await
 }
 
 async fn change(session: Session<'_>, authority: Authority, name: &str, change: TokenChange<'_>) -> Outcome<Token> {
-    let tenant = (!authority.any_tenant).then_some(session.tenant);
-    let by = Manager { name: session.by, tenant, shared_controls: authority.shared_controls };
-    session.store(store::change(session.pool, by, name, change)).await?.map_err(|refusal| match refusal {
+    session.store(store::change(session.pool, authority.manager(session), name, change)).await?.map_err(refused)
+}
+
+fn refused(refusal: TokenRefusal) -> OperationError {
+    match refusal {
         TokenRefusal::Missing => OperationError::NotFound("token"),
         TokenRefusal::NeedsSharedControls => OperationError::NeedsSharedControls,
+        TokenRefusal::OutlivesManager(own_expiry) => OperationError::OutlivesCaller(own_expiry),
         TokenRefusal::Conflict(why) => OperationError::NotNow(why.to_owned()),
-    })
+    }
 }
 
 /// Generates a token of 256 random bits. It cannot be guessed, so a single SHA-256 is enough for storing it.

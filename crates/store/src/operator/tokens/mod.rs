@@ -177,19 +177,45 @@ pub struct Manager<'a> {
     pub tenant: Option<&'a str>,
     /// Without this right, the manager cannot obtain or prolong a token that has it.
     pub shared_controls: bool,
+    /// When the manager's own token expires. No token that the manager obtains or prolongs may last longer.
+    pub expires_at: Option<DateTime<Utc>>,
+}
+
+impl Manager<'_> {
+    /// Checks that the manager may hand out a token that expires at this time, or never.
+    pub fn check_expiry(&self, expires_at: Option<DateTime<Utc>>) -> Result<(), TokenRefusal> {
+        match self.expires_at {
+            Some(own) if is_later(expires_at, Some(own)) => Err(TokenRefusal::OutlivesManager(own)),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Compares two expiry dates, where `None` means never.
+pub fn is_later(one: Option<DateTime<Utc>>, other: Option<DateTime<Utc>>) -> bool {
+    other.is_some_and(|other| one.is_none_or(|one| one > other))
+}
+
+/// One of the live tokens of a name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WhichToken {
+    /// The only one.
+    Only,
+    /// The older of two, which completes a rotation.
+    Older,
+    /// The newer of two, which undoes a rotation.
+    Newer,
 }
 
 /// A change to the live tokens of one name.
 #[derive(Clone, Copy)]
 pub enum TokenChange<'a> {
-    /// Adds a successor with this hash and the same settings. Both are valid until the older one is revoked.
+    /// Adds a successor with this hash and the same settings. Both are valid until one is revoked.
     Rotate(&'a [u8; 32]),
     /// Changes the settings.
     Set(Settings),
-    /// Revokes all of them.
-    Revoke,
-    /// Revokes the older of two.
-    RevokeOlder,
+    /// Revokes one of them.
+    Revoke(WhichToken),
 }
 
 /// Why a token was not changed.
@@ -201,6 +227,9 @@ pub enum TokenRefusal {
     /// The manager would gain a right.
     #[error("this needs the right shared_controls")]
     NeedsSharedControls,
+    /// The token would be valid after the manager's own has expired, which happens at this time.
+    #[error("the token would outlive the caller's")]
+    OutlivesManager(DateTime<Utc>),
     /// The token's state does not allow the change.
     #[error("{0}")]
     Conflict(&'static str),
@@ -220,8 +249,10 @@ pub async fn change(
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let statement = sql_file!("lock.sql", name, tenant = by.tenant, token = sql_file!("token.sql"));
-            let live: Vec<String> = statement.load(connection).await?;
+            let lock = || sql_file!("lock.sql", name, tenant = by.tenant, token = sql_file!("token.sql"));
+            // If this waits for a rotation, only the next statement sees the successor.
+            lock().execute(connection).await?;
+            let live: Vec<String> = lock().load(connection).await?;
             let Some(newest) = live.last() else { return Ok(Err(TokenRefusal::Missing)) };
             let mut token: Token = decoded(newest)?;
             if let Some(refusal) = refusal(by, &token, live.len() > 1, change) {
@@ -238,13 +269,23 @@ fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: TokenChange<'_
     let has_right_afterwards = match change {
         TokenChange::Rotate(_) => token.shared_controls,
         TokenChange::Set(settings) => settings.shared_controls.unwrap_or(token.shared_controls),
-        TokenChange::Revoke | TokenChange::RevokeOlder => false,
+        TokenChange::Revoke(_) => false,
     };
     if has_right_afterwards && !by.shared_controls {
         return Some(TokenRefusal::NeedsSharedControls);
     }
+    let granted_expiry = match change {
+        TokenChange::Rotate(_) => Some(token.expires_at),
+        TokenChange::Set(settings) => settings.expires_at.filter(|new| is_later(*new, token.expires_at)),
+        TokenChange::Revoke(_) => None,
+    };
+    if let Some(expires_at) = granted_expiry
+        && let Err(refusal) = by.check_expiry(expires_at)
+    {
+        return Some(refusal);
+    }
     Some(TokenRefusal::Conflict(match change {
-        TokenChange::Rotate(_) if has_two => "two live tokens have this name already; revoke the older one first",
+        TokenChange::Rotate(_) if has_two => "two live tokens have this name already; revoke one of them first",
         TokenChange::Rotate(_) if token.has_expired() => {
             "the token has expired; set a later expiry date first, or revoke it and create a new one"
         }
@@ -252,7 +293,11 @@ fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: TokenChange<'_
         TokenChange::Set(_) if has_right_afterwards && !token.role.known().is_some_and(Role::operates) => {
             "only tokens of role operator or admin can have shared_controls"
         }
-        TokenChange::RevokeOlder if !has_two => "only one live token has this name",
+        TokenChange::Revoke(WhichToken::Only) if has_two => {
+            "two live tokens have this name; choose one with --older or --newer, or with which=older or which=newer in \
+             the API"
+        }
+        TokenChange::Revoke(WhichToken::Older | WhichToken::Newer) if !has_two => "only one live token has this name",
         _ => return None,
     }))
 }
@@ -267,7 +312,6 @@ async fn apply(
         .filter(api_tokens::name.eq(&token.name))
         .filter(api_tokens::tenant.eq(&token.tenant))
         .filter(api_tokens::revoked_at.is_null());
-    let revoked = api_tokens::revoked_at.eq(clock_timestamp().nullable());
     match change {
         TokenChange::Rotate(hash) => {
             // The trigger api_tokens_defaults copies the settings.
@@ -295,17 +339,22 @@ async fn apply(
                 .await?;
             Ok(("token.set", audit_details(token)))
         }
-        TokenChange::Revoke => {
-            let count = diesel::update(live).set(revoked).execute(connection).await?;
-            Ok(("token.revoke", serde_json::json!({ "tenant": token.tenant, "count": count })))
-        }
-        TokenChange::RevokeOlder => {
-            diesel::update(live.filter(api_tokens::place.eq(1))).set(revoked).execute(connection).await?;
-            diesel::update(live.filter(api_tokens::place.eq(2)))
-                .set(api_tokens::place.eq(1))
+        TokenChange::Revoke(which) => {
+            let (places, label): (&[i16], _) = match which {
+                WhichToken::Only => (&[1, 2], None),
+                WhichToken::Older => (&[1], Some("the older")),
+                WhichToken::Newer => (&[2], Some("the newer")),
+            };
+            diesel::update(live.filter(api_tokens::place.eq_any(places)))
+                .set(api_tokens::revoked_at.eq(clock_timestamp().nullable()))
                 .execute(connection)
                 .await?;
-            Ok(("token.revoke", serde_json::json!({ "tenant": token.tenant, "count": 1, "which": "the older" })))
+            diesel::update(live).set(api_tokens::place.eq(1)).execute(connection).await?;
+            let mut details = serde_json::json!({ "tenant": token.tenant, "count": 1 });
+            if let Some(label) = label {
+                details["which"] = label.into();
+            }
+            Ok(("token.revoke", details))
         }
     }
 }
