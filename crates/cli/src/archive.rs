@@ -8,6 +8,7 @@ use judge_relay_operations::upkeep::archive::files;
 use judge_relay_store::upkeep::archive as store;
 use serde_json::json;
 
+use super::confirmation::Confirmation;
 use super::operation::{self, CommandOutput, Operation, actor, refused};
 
 /// What to do.
@@ -34,7 +35,7 @@ enum Verb {
     ///
     /// Expired rows that haven't been written to a file yet are discarded. Remove JUDGE_RELAY_ARCHIVE_DIRECTORY from
     /// all replicas first, or they'll turn archiving back on.
-    Stop,
+    Stop(Confirmation),
 }
 
 /// Runs the subcommand.
@@ -43,7 +44,13 @@ pub(super) fn archive(arguments: &Arguments) -> ExitCode {
         Verb::Verify { path } => {
             arguments.operation.print(&verify(path).unwrap_or_else(|error| refused(format!("{error:#}"))))
         }
-        Verb::Stop => arguments.operation.run(async |pool| {
+        Verb::Stop(confirmation) => arguments.operation.run(async |pool| {
+            if !confirmation.is_given() {
+                let waiting = store::count_queued(pool).await?;
+                let text = format!("Rows that aren't in the archive yet and would be discarded: {waiting}");
+                let json = json!({ "dry_run": true, "discarded": waiting });
+                return Ok(confirmation.ask(CommandOutput::of(&json, text, true)));
+            }
             let discarded = store::stop(pool, &actor()).await?;
             let text = format!("the archive is off; {discarded} waiting rows were discarded");
             Ok(CommandOutput::of(&json!({ "discarded": discarded }), text, true))

@@ -7,6 +7,7 @@ use judge_relay_operations::recovery::copies::{self, Stopped};
 use judge_relay_operations::{Outcome, Session};
 use serde_json::json;
 
+use super::confirmation::Confirmation;
 use super::operation::{self, CommandOutput, Operation};
 
 /// The arguments of the command.
@@ -33,7 +34,7 @@ enum Verb {
     /// This command disables the webhook endpoints, pauses the rejudge batches and cancels the open submissions of all
     /// tenants. Run it before you first start the service on the copy. It's rejected while any replicas are using the
     /// database.
-    Copy,
+    Copy(Confirmation),
 }
 
 /// Runs the subcommand.
@@ -41,7 +42,8 @@ pub(super) fn database(arguments: &Arguments) -> ExitCode {
     let reason = arguments.reason.as_deref();
     arguments.operation.operate_for_any_tenant(async |session| match arguments.verb {
         Verb::Original => original(session, reason).await,
-        Verb::Copy => copy(session, reason).await,
+        Verb::Copy(confirmation) if confirmation.is_given() => copy(session, reason).await,
+        Verb::Copy(confirmation) => Ok(confirmation.ask(preview_copy(session).await?)),
     })
 }
 
@@ -52,6 +54,18 @@ async fn original(session: Session<'_>, reason: Option<&str>) -> Outcome<Command
         false => format!("Jobs and webhooks continue on {}.", hosts.join(", ")),
     };
     Ok(CommandOutput::of(&json!({ "waiting_hosts": hosts }), format!("This database is the original.\n{effect}"), true))
+}
+
+async fn preview_copy(session: Session<'_>) -> Outcome<CommandOutput> {
+    let affected = copies::preview_copy(session.pool).await?;
+    let Stopped { disabled_endpoints, paused_batches, cancelled_submissions } = affected;
+    let text = format!(
+        "This database would be declared a copy, for all tenants.\nwebhook endpoints to disable: {disabled_endpoints}\n\
+         rejudge batches to pause:     {paused_batches}\nsubmissions to cancel:        {cancelled_submissions}"
+    );
+    let mut output = CommandOutput::of(&affected, text, true);
+    output.json["dry_run"] = true.into();
+    Ok(output)
 }
 
 async fn copy(session: Session<'_>, reason: Option<&str>) -> Outcome<CommandOutput> {

@@ -8,6 +8,7 @@ use judge_relay_operations::common::fields::parse_id;
 use judge_relay_operations::upkeep::erasure::{self, EraseUser, Erasure, ErasureScope, SimilarUser};
 use judge_relay_operations::{Outcome, Session};
 
+use super::confirmation::Confirmation;
 use super::operation::{CommandOutput, HELP, Operation, operate_again, table};
 
 #[derive(Args)]
@@ -22,13 +23,8 @@ pub struct Arguments {
     /// Erase the user's data only in this course.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     course: Option<String>,
-    /// Show what would be erased, without erasing it.
-    #[arg(long)]
-    dry_run: bool,
-    /// Confirm that you want to erase the data. This can't be undone. Without this option, the command shows a preview
-    /// and fails.
-    #[arg(long, conflicts_with = "dry_run")]
-    confirm: bool,
+    #[command(flatten)]
+    confirmation: Confirmation,
     #[command(flatten)]
     operation: Operation,
 }
@@ -38,15 +34,19 @@ pub(super) fn erase(arguments: &Arguments) -> ExitCode {
         user_id: arguments.user.clone(),
         contest_id: arguments.contest.clone(),
         course_id: arguments.course.clone(),
-        dry_run: Some(!arguments.confirm),
-        confirm: Some(arguments.confirm),
+        dry_run: Some(!arguments.confirmation.is_given()),
+        confirm: Some(arguments.confirmation.is_given()),
     };
     arguments.operation.operate(async |session| {
-        if arguments.confirm {
+        if arguments.confirmation.is_given() {
             return finish(session, &command).await;
         }
         let preview = erasure::erase(session, command.clone().into()).await?;
-        Ok(CommandOutput::of(&preview, preview_text(&command, &preview), arguments.dry_run))
+        if !preview.found {
+            let text = not_found_text(&command, &preview);
+            return Ok(CommandOutput::of(&preview, text, arguments.confirmation.is_dry_run()));
+        }
+        Ok(arguments.confirmation.ask(CommandOutput::of(&preview, preview_text(&preview), true)))
     })
 }
 
@@ -83,15 +83,11 @@ fn final_text(command: &EraseUser, erasure: &Erasure) -> String {
     Vec::from_iter([erased].into_iter().chain(namesakes_text(erasure))).join("\n\n")
 }
 
-fn preview_text(command: &EraseUser, preview: &Erasure) -> String {
-    if !preview.found {
-        return not_found_text(command, preview);
-    }
+fn preview_text(preview: &Erasure) -> String {
     let mut paragraphs = vec![format!("To be erased: {}.", counts(preview))];
     paragraphs.extend(scopes_table(&preview.scopes));
     paragraphs.extend(preview.warning.clone());
     paragraphs.extend(namesakes_text(preview));
-    paragraphs.push("Nothing was erased. To erase the user, use --confirm.".to_owned());
     paragraphs.join("\n\n")
 }
 

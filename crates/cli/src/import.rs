@@ -16,6 +16,7 @@ use judge_relay_store::{Pool, StoreResult};
 use judge_relay_tabular::Reader;
 use uuid::Uuid;
 
+use super::confirmation::Confirmation;
 use super::operation::{CommandOutput, actor, refused, table, time};
 
 #[derive(Args)]
@@ -85,13 +86,16 @@ pub(super) async fn runs(pool: &Pool, tenant: &str) -> StoreResult<CommandOutput
     Ok(CommandOutput::of(&runs, text, true))
 }
 
-pub(super) async fn undo(session: Session<'_>, run: Uuid, dry_run: bool) -> Outcome<CommandOutput> {
+pub(super) async fn undo(session: Session<'_>, run: Uuid, confirmation: Confirmation) -> Outcome<CommandOutput> {
+    let dry_run = !confirmation.is_given();
     let removed = judge_relay_operations::cutover::import::undo(session, run, dry_run).await?;
     let text = format!(
         "Submissions that {} removed, with their counters: {removed}",
         if dry_run { "would be" } else { "were" }
     );
-    Ok(CommandOutput::of(&serde_json::json!({ "run": run, "dry_run": dry_run, "removed": removed }), text, true))
+    let output =
+        CommandOutput::of(&serde_json::json!({ "run": run, "dry_run": dry_run, "removed": removed }), text, true);
+    Ok(if dry_run { confirmation.ask(output) } else { output })
 }
 
 fn open(arguments: &Arguments) -> anyhow::Result<(Reader<'static>, RefusedFile, ProgressBar)> {

@@ -9,6 +9,7 @@ mod audit;
 mod bulk;
 mod cancel;
 mod conditions;
+mod confirmation;
 mod cutover;
 mod data_loss;
 mod database;

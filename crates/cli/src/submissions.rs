@@ -27,6 +27,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::conditions::{self, Conditions, number};
+use super::confirmation::Confirmation;
 use super::operation::{self, CommandOutput, Operation, table, time};
 use super::{details, scores, webhooks};
 
@@ -89,9 +90,8 @@ enum Verb {
     UndoImport {
         /// The ID of the import run, as printed by the import itself and by `submissions imports`.
         run: Uuid,
-        /// Check that the import can be undone and count its submissions, without removing them.
-        #[arg(long)]
-        dry_run: bool,
+        #[command(flatten)]
+        confirmation: Confirmation,
     },
     /// Show a submission's verdict, status and history.
     ///
@@ -144,7 +144,7 @@ pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
         },
         Verb::Import(import) => Ok(super::import::import(pool, tenant, import).await?),
         Verb::Imports => Ok(super::import::runs(pool, tenant).await?),
-        Verb::UndoImport { run, dry_run } => super::import::undo(session, *run, *dry_run).await,
+        Verb::UndoImport { run, confirmation } => super::import::undo(session, *run, *confirmation).await,
         Verb::Show(options) => show(session, options).await,
     })
 }

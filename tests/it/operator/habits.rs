@@ -132,11 +132,34 @@ async fn verdicts_may_be_abbreviated_and_a_date_is_midnight_in_utc() {
 }
 
 #[tokio::test]
+async fn cancelling_by_conditions_needs_confirmation() {
+    const STATES: &str = "select string_agg(state, ' ' order by idempotency_key) from submissions";
+    const WARNING: &str = "the others would never get a verdict";
+    let database = TestDatabase::fresh().await;
+    let old = database.judged(new_submission("a"), "WrongAnswer").await.submission;
+    database.rejudge(old).await;
+    assert!(!printed(&database, "cancel --problem problem --dry-run").contains(WARNING));
+
+    database.submit_all(&[new_submission("b")]).await;
+    let output = run(&database, &words("cancel --problem problem"));
+    let preview = String::from_utf8_lossy(&output.stdout);
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    for part in ["2 submissions would be cancelled", WARNING, "use --confirm"] {
+        assert!(preview.contains(part), "{preview}");
+    }
+    assert_eq!(run(&database, &words("cancel --problem problem --dry-run --confirm")).status.code(), Some(2));
+    assert_eq!(database.row(STATES).await, "pending pending");
+
+    printed(&database, "cancel --problem problem --confirm");
+    assert_eq!(database.row(STATES).await, "judged cancelled");
+}
+
+#[tokio::test]
 async fn conditions_without_a_match_get_a_warning() {
     let database = TestDatabase::fresh().await;
     database.judged(new_submission("judged"), "Accepted").await;
     database.parked(new_submission("parked")).await;
-    for command in ["exclude", "include", "redrive", "cancel", "rejudge batch"] {
+    for command in ["exclude", "include", "redrive", "cancel --confirm", "rejudge batch"] {
         for problem in ["porblem", "problem"] {
             let output = run(&database, &words(&format!("{command} --problem {problem}")));
             let warns = String::from_utf8_lossy(&output.stderr).contains("match no submission");

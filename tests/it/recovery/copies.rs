@@ -46,7 +46,9 @@ async fn newcomer(receiver: &Receiver) -> (TestDatabase, TestApp<Processes>) {
 async fn a_copy_sends_nothing_of_the_original_and_then_judges_its_own_submissions() {
     let receiver = Receiver::start().await;
     let (database, service) = newcomer(&receiver).await;
-    let (stopped, code) = json_of(&database, &["database", "copy", "--json"]);
+    let (preview, code) = json_of(&database, &["database", "copy", "--json"]);
+    assert_eq!((&preview["disabled_endpoints"], &preview["cancelled_submissions"], code), (&1.into(), &1.into(), 1));
+    let (stopped, code) = json_of(&database, &["database", "copy", "--json", "--confirm"]);
     assert_eq!((&stopped["disabled_endpoints"], &stopped["cancelled_submissions"], code), (&1.into(), &1.into(), 0));
     service.submit("own", "// verdict: ac").await;
     let states = "select string_agg(state, ' ' order by id) from submissions";
@@ -62,7 +64,7 @@ async fn the_original_continues_its_jobs_and_webhooks_and_cannot_be_declared_a_c
     assert!(run(&database, &["database", "original"]).status.success());
     receiver.answer(200).await;
     until(&database.client, "select count(*) from submissions where state <> 'judged'", "0").await;
-    let (refusal, code) = json_of(&database, &["database", "copy", "--json"]);
+    let (refusal, code) = json_of(&database, &["database", "copy", "--json", "--confirm"]);
     assert!(code == 1 && refusal["refused"].as_str().unwrap().contains("may be the original"), "{refusal}");
     assert_eq!(database.row("select disabled_reason from webhook_endpoints").await, "∅");
 }
@@ -83,7 +85,7 @@ async fn only_a_new_address_together_with_new_keys_needs_a_decision() {
     assert!(!admits(&copy, "three", &[key("k1", 'd')]).await);
     assert!(admits(&database, "three", &[key("k1", 'd')]).await);
     assert!(!admits(&database, "four", &[key("k1", 'e')]).await);
-    assert!(run(&copy, &["database", "copy"]).status.success());
+    assert!(run(&copy, &["database", "copy", "--confirm"]).status.success());
     assert!(admits(&copy, "four", &[key("k1", 'e')]).await);
     assert!(!admits(&copy, "one", &[key("k1", 'a')]).await, "the original's settings are new to the copy");
 }

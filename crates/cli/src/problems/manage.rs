@@ -6,12 +6,14 @@ use clap::Args;
 use judge_relay_base::visible;
 use judge_relay_operations::common::shell;
 use judge_relay_operations::problems::cases::{self, CaseFile};
-use judge_relay_operations::problems::manage::{self, SetLimits};
+use judge_relay_operations::problems::manage::{self, DeletionPreview, SetLimits};
 use judge_relay_operations::problems::{download, report};
 use judge_relay_operations::{OperationError, Outcome, Session};
 use serde_json::json;
 
 use super::VersionArguments;
+use crate::conditions;
+use crate::confirmation::Confirmation;
 use crate::operation::{CommandOutput, refused};
 use crate::output::write_new;
 
@@ -79,7 +81,18 @@ pub(super) async fn download(
     })
 }
 
-pub(super) async fn delete(session: Session<'_>, id: &str) -> Outcome<CommandOutput> {
+pub(super) async fn delete(session: Session<'_>, id: &str, confirmation: Confirmation) -> Outcome<CommandOutput> {
+    if !confirmation.is_given() {
+        let DeletionPreview { versions, submissions } = manage::preview_deletion(session, id).await?;
+        let text = format!(
+            "Problem {} would be deleted with its test data.\nVersions: {versions}\nSubmissions that could no longer be \
+             rejudged: {}",
+            visible::line(id),
+            conditions::number(submissions)
+        );
+        let json = json!({"dry_run": true, "problem_id": id, "versions": versions, "submissions": submissions});
+        return Ok(confirmation.ask(CommandOutput::of(&json, text, true)));
+    }
     let deleted = manage::delete(session, id).await?;
     let text = format!("Problem {} is deleted. Its submissions keep their verdicts and scores.", visible::line(id));
     Ok(CommandOutput::of(&deleted, text, true))

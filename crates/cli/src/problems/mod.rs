@@ -11,6 +11,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 use judge_relay_operations::problems::manage::restore;
 
+use super::confirmation::Confirmation;
 use super::operation::{self, Operation};
 
 /// The arguments of the command.
@@ -89,6 +90,8 @@ enum Verb {
     Delete {
         /// The problem's ID.
         id: String,
+        #[command(flatten)]
+        confirmation: Confirmation,
     },
     /// Check that the solutions included with a problem get their expected verdicts.
     ///
@@ -111,6 +114,6 @@ pub(super) fn problems(arguments: &Arguments) -> ExitCode {
         Verb::Download { version, zip } => manage::download(session, version, zip.as_deref()).await,
         Verb::Set(limits) => manage::set(session, limits).await,
         Verb::Restore { id, number } => upload::output(session, restore(session, id, *number).await),
-        Verb::Delete { id } => manage::delete(session, id).await,
+        Verb::Delete { id, confirmation } => manage::delete(session, id, *confirmation).await,
     })
 }

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use judge_relay_judging::problem::{MEMORY_MIB, OUTPUT_MIB, TIME_MS, UploadOptions};
 use judge_relay_store::problems::upload::NewVersion;
 use judge_relay_store::problems::{Version, deletion};
+use judge_relay_store::reports::selection::{self, Count, Selection};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -39,6 +40,12 @@ pub struct DeletedProblem {
     pub problem_id: String,
     /// The number of versions that the problem had.
     pub versions: usize,
+}
+
+/// What a deletion would affect.
+pub struct DeletionPreview {
+    pub versions: usize,
+    pub submissions: Count,
 }
 
 /// Stores the current version with other limits as the next one. They count as options of its upload from then on.
@@ -108,4 +115,13 @@ pub async fn delete(session: Session<'_>, problem_id: &str) -> Outcome<DeletedPr
     let Version { problem_id, .. } = report::find(session, problem_id, None).await?;
     let answered = session.store(deletion::delete(session.pool, session.tenant, &problem_id, session.by)).await?;
     Ok(DeletedProblem { problem_id, versions: done(answered, "problem")? })
+}
+
+/// Counts what [`delete`] would affect. It's refused whenever the deletion would be.
+pub async fn preview_deletion(session: Session<'_>, problem_id: &str) -> Outcome<DeletionPreview> {
+    let Session { pool, tenant, .. } = session;
+    let Version { problem_id, .. } = report::find(session, problem_id, None).await?;
+    let versions = done(session.store(deletion::preview(pool, tenant, &problem_id)).await?, "problem")?;
+    let of_problem = Selection { problem_id: Some(problem_id), ..Selection::default() };
+    Ok(DeletionPreview { versions, submissions: session.store(selection::count(pool, tenant, &of_problem)).await? })
 }

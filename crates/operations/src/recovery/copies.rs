@@ -32,16 +32,19 @@ pub async fn declare_original(pool: &Pool, by: &str, reason: Option<&str>) -> Ou
     Ok(hosts)
 }
 
+/// Counts what [`declare_copy`] would stop.
+pub async fn preview_copy(pool: &Pool) -> Outcome<Stopped> {
+    require_unused(pool).await?;
+    Ok(Stopped {
+        disabled_endpoints: endpoints::list(pool, None).await?.len(),
+        paused_batches: decision::running_batches(pool).await?.len(),
+        cancelled_submissions: decision::open_submissions(pool).await?.len(),
+    })
+}
+
 /// Stops the work that belongs to the original, in all tenants. Replicas continue only after the last step, so it can be repeated.
 pub async fn declare_copy(pool: &Pool, by: &str, reason: Option<&str>) -> Outcome<Stopped> {
-    require_migrated(pool).await?;
-    if is_in_use(pool).await? {
-        return Err(OperationError::NotNow(
-            "Replicas are working with this database, so it may be the original; nothing was changed. Check DATABASE_URL. If it is \
-             the copy, stop its replicas first."
-                .to_owned(),
-        ));
-    }
+    require_unused(pool).await?;
     let mut stopped = Stopped::default();
     for endpoint in endpoints::list(pool, None).await? {
         let target = Target { tenant: &endpoint.tenant, name: &endpoint.name, by };
@@ -62,6 +65,18 @@ pub async fn declare_copy(pool: &Pool, by: &str, reason: Option<&str>) -> Outcom
 
 fn count<T>(answer: &Answered<T>) -> usize {
     usize::from(matches!(answer, Answered::Done(_)))
+}
+
+async fn require_unused(pool: &Pool) -> Outcome<()> {
+    require_migrated(pool).await?;
+    if is_in_use(pool).await? {
+        return Err(OperationError::NotNow(
+            "Replicas are working with this database, so it may be the original; nothing was changed. Check DATABASE_URL. If it is \
+             the copy, stop its replicas first."
+                .to_owned(),
+        ));
+    }
+    Ok(())
 }
 
 /// A backup can be older than this version.

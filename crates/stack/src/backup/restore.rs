@@ -115,7 +115,7 @@ fn load_database(source: &Path, folder: &DataFolder, purpose: Purpose) -> anyhow
     }
     if purpose == Purpose::TrialCopy {
         run_on(&postgres, &["migrate"], Stdio::null())?;
-        run_on(&postgres, &["database", "copy"], Stdio::inherit())?;
+        run_on(&postgres, &["database", "copy", "--confirm"], Stdio::inherit())?;
     }
     Ok(postgres.stop()?)
 }

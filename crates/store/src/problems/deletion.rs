@@ -58,6 +58,15 @@ pub async fn delete(pool: &Pool, tenant: &str, problem_id: &str, by: &str) -> St
         .await
 }
 
+/// Returns the number of versions that [`delete`] would delete now, or why it would be refused.
+pub async fn preview(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<Answered<usize>> {
+    let mut connection = pool.get().await?;
+    let statement =
+        sql!("select from problem_versions where (tenant, problem_id) = ({tenant}, {problem_id})", tenant, problem_id);
+    let versions = statement.execute(&mut connection).await?;
+    Ok(open_work(&mut connection, tenant, problem_id).await?.map_or(Answered::Done(versions), Answered::Refused))
+}
+
 /// Why the problem cannot be deleted now.
 async fn open_work(connection: &mut AsyncPgConnection, tenant: &str, problem_id: &str) -> StoreResult<Option<String>> {
     let statement = sql_file!("open_work.sql", tenant, problem_id, variants_tenant = HiddenTenant::Variants.of(tenant));

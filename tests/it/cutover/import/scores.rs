@@ -49,7 +49,9 @@ async fn unusable_scores_are_left_out_with_a_warning() {
         json!({"other_max_score": 2, "invalid_score": 4, "score_above_maximum": 1, "no_score": 1, "no_max_score": 2})
     );
 
-    assert!(run(&database, &["submissions", "undo-import", report["run"].as_str().unwrap()]).status.success());
+    assert!(
+        run(&database, &["submissions", "undo-import", "--confirm", report["run"].as_str().unwrap()]).status.success()
+    );
     assert_eq!(database.rows(COUNTED).await, [""; 0]);
 }
 
@@ -73,7 +75,9 @@ async fn only_an_update_changes_a_score() {
         assert_eq!(outcome(&import(&database, &[row], &["--update"])), expected, "{row}");
         assert_eq!(database.rows(COUNTED).await.concat(), counted, "{row}");
     }
-    assert!(!run(&database, &["submissions", "undo-import", first["run"].as_str().unwrap()]).status.success());
+    assert!(
+        !run(&database, &["submissions", "undo-import", "--confirm", first["run"].as_str().unwrap()]).status.success()
+    );
     assert_consistent(&database).await;
 
     assert!(run(&database, &["exclude", "0"]).status.success());

@@ -47,13 +47,14 @@ async fn it_restores_the_state_before_the_run_so_that_a_corrected_file_can_follo
     assert!(runs[0]["id"] == report["run"] && runs[0]["added"] == 2_099 && runs[1]["added"] == 1, "{runs}");
 
     crate::http::token_row(&database.pool, "token", "other", "client").await.unwrap();
-    assert_eq!(undo(&database, &report, &["--tenant", "other"]).1, 1);
-    for options in [&["--dry-run"][..], &[]] {
-        assert_eq!(undo(&database, &report, options).0["removed"], 2_099);
+    assert_eq!(undo(&database, &report, &["--tenant", "other", "--confirm"]).1, 1);
+    for (options, expected_code) in [(&["--dry-run"][..], 0), (&[], 1), (&["--confirm"], 0)] {
+        let (answer, code) = undo(&database, &report, options);
+        assert!(answer["removed"] == 2_099 && code == expected_code, "{options:?}: {answer}");
     }
     assert_eq!(contents(&database).await, before);
     assert_consistent(&database).await;
-    assert!(undo(&database, &report, &[]).0["refused"].as_str().unwrap().contains("was undone"));
+    assert!(undo(&database, &report, &["--confirm"]).0["refused"].as_str().unwrap().contains("was undone"));
     let audit = "select outcome, details -> 'count' from operator_actions where action = 'submission.import_undo'";
     assert_eq!(database.rows(audit).await, ["done 2099"]);
 
@@ -74,7 +75,7 @@ async fn it_is_refused_if_a_submission_has_changed_or_expired() {
     retention::sweep(&database.pool, &keep, 100).await.1.unwrap();
     let before = contents(&database).await;
     for (report, why) in runs.iter().zip(["\"1\" was updated", "\"2\" was rejudged or excluded", "\"3\" has expired"]) {
-        let (answer, code) = undo(&database, report, &[]);
+        let (answer, code) = undo(&database, report, &["--confirm"]);
         let refusal = answer["refused"].as_str().unwrap();
         assert!(code == 1 && refusal.contains("1 of its 2") && refusal.contains(why), "{refusal}");
     }

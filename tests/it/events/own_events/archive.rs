@@ -110,6 +110,7 @@ async fn rows_wait_while_the_directory_fails_and_a_damaged_file_sends_nothing() 
 
     for discarded in [1, 0] {
         relay.database.execute(&(events("a", 1) + "delete from own_events")).await;
-        assert_eq!(command(relay, "archive stop", 0)["discarded"], discarded);
+        assert_eq!(command(relay, "archive stop", 1)["discarded"], discarded);
+        assert_eq!(command(relay, "archive stop --confirm", 0)["discarded"], discarded);
     }
 }

@@ -106,7 +106,7 @@ async fn commands_refuse_a_tenant_until_it_has_a_token() {
         "submissions list",
         "rejudge batch --problem p",
         "events replay --problem p",
-        "cancel --user u",
+        "cancel --user u --confirm",
         "tokens list",
         "audit",
     ];

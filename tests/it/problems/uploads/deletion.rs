@@ -21,18 +21,22 @@ async fn a_deletion_keeps_what_others_need() {
     upload_pairs(&database.pool, TENANT, "q", CASES).await;
     upload_pairs(&database.pool, TENANT, "p", CASES).await;
     let id = SubmissionId(database.row(&submit("k")).await.parse().unwrap());
-    assert!(refusal("problems delete p").contains("open or parked"));
+    for line in ["problems delete p", "problems delete p --confirm"] {
+        assert!(refusal(line).contains("open or parked"), "{line}");
+    }
     database.park(id).await;
-    assert!(refusal("problems delete p").contains("open or parked"));
+    assert!(refusal("problems delete p --confirm").contains("open or parked"));
     database.redrive(id).await;
     database.apply(&[finish(&database.accepted(id).await, "Accepted")]).await;
     upload_pairs(&database.pool, TENANT, "p", &[("only", "here")]).await;
     let batch = command(&database, "rejudge batch --problem p --shadow");
     let batch = batch["id"].as_str().unwrap();
-    assert!(refusal("problems delete p").contains(batch));
+    assert!(refusal("problems delete p --confirm").contains(batch));
     command(&database, &format!("rejudge cancel {batch}"));
 
-    assert_eq!(command(&database, "problems delete p")["versions"], 2);
+    let preview = command(&database, "problems delete p");
+    assert!(preview["versions"] == 2 && preview["submissions"]["count"] == 1, "{preview}");
+    assert_eq!(command(&database, "problems delete p --confirm")["versions"], 2);
     let_pass(&database, "2 days").await;
     sweep(&database).await;
     sweep(&database).await;

@@ -56,6 +56,11 @@ pub async fn stop(pool: &Pool, by: &str) -> StoreResult<usize> {
         .await
 }
 
+/// The number of rows that [`stop`] would discard.
+pub async fn count_queued(pool: &Pool) -> StoreResult<i64> {
+    Ok(archive_queue::table.count().get_result(&mut pool.get().await?).await?)
+}
+
 /// The rows of the next file: up to 20,000, or about 8 MB.
 pub async fn queued(pool: &Pool) -> StoreResult<Vec<ArchiveRow>> {
     let statement = sql!(
