@@ -52,6 +52,22 @@ test("a gateway's response is not attributed to the service", async () => {
   }
 });
 
+test("a filter must not be null or undefined", async () => {
+  for (const missing of [null, undefined] as unknown as string[]) {
+    const calls = {
+      external_id: () => relay.find(missing),
+      "external_id.0": () => relay.submissions({ external_id: [missing] }).next(),
+      problem_id: () => relay.submissions({ user_id: "ann", problem_id: missing }).next(),
+      user_id: () => relay.results({ user_id: missing }).next(),
+      "scope.contest": () => relay.rejudgeBatch("k", { problem_id: "p", scope: { contest: missing } }),
+    };
+    for (const [name, call] of Object.entries(calls)) {
+      await assert.rejects(call, { name: "TypeError", message: new RegExp(`filter ${name} must not be ${missing}`) });
+    }
+  }
+  assert.ok((await relay.submissions({ user_id: "nobody", outdated: false, after: undefined }).next()).done);
+});
+
 test("a missing URL or token is named", () => {
   const unset = process.env.NO_SUCH_VARIABLE as string;
   assert.throws(() => new Relay("http://127.0.0.1", unset), /the token must be a string, not undefined/);

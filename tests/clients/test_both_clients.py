@@ -129,6 +129,21 @@ class Both(unittest.IsolatedAsyncioTestCase):
             self.assertRaisesRegex(TypeError, "the token must", kind, "http://127.0.0.1", None)
             self.assertRaisesRegex(TypeError, "the URL must", kind, None, "token")
 
+    async def test_a_filter_must_not_be_none(self) -> None:
+        calls: list[tuple[str, dict[str, Any], str]] = [
+            ("find", {"external_id": None}, "external_id"),
+            ("submissions", {"problem_id": "p", "user_id": None}, "user_id"),
+            ("submissions", {"external_id": ["1", None]}, "external_id"),
+            ("results", {"user_id": None}, "user_id"),
+            ("rejudge_batch", {"key": "k", "selection": {"lane": "a", "scope": {"contest": None}}}, "scope.contest"),
+        ]
+        for relay in self.relays:
+            answer_with(relay, [{"items": ["first"]}])
+            for method, arguments, name in calls:
+                with self.assertRaisesRegex(TypeError, f"the filter {name} must not be None"):
+                    await first_result(relay, method, **arguments)
+            self.assertEqual(await first_result(relay, "submissions", outdated=False, after=None), "first")
+
     async def test_an_item_beyond_the_batch_limit_fails_alone(self) -> None:
         for relay in self.relays:
             answer_with(relay, [httpx.Response(413), httpx.Response(413)])

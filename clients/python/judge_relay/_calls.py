@@ -11,6 +11,7 @@ from typing import Any, TypeVar, cast
 from urllib.parse import quote
 
 from ._errors import refuse_half_characters
+from ._filters import require_values
 from ._transport import Request
 from .schema import (
     AcceptedSubmission,
@@ -101,7 +102,9 @@ def wait_for_verdict(submission_id: str, timeout: float) -> Call[SubmissionAnswe
 
 
 def find(external_id: str) -> Call[SubmissionSummary | None]:
-    page: SubmissionList = yield Request("GET", "/v1/submissions", {"external_id": external_id})
+    filters = {"external_id": external_id}
+    require_values(filters)
+    page: SubmissionList = yield Request("GET", "/v1/submissions", filters)
     return next(iter(page["items"]), None)
 
 
@@ -118,11 +121,13 @@ def rejudge(key: str, submission_id: str, reason: str | None, priority: Priority
 def rejudge_batch(
     key: str, selection: SelectionBody, reason: str | None, priority: Priority | None
 ) -> Call[RejudgeBatch]:
+    require_values(selection)
     body = {"selection": selection, "reason": reason, "priority": priority}
     return _single(Request("POST", "/v1/admin/rejudge-batches", json=body, headers={"Idempotency-Key": key}))
 
 
 def results_page(filters: Mapping[str, str | int]) -> Call[ResultTable]:
+    require_values(filters)
     return _single(Request("GET", "/v1/results", {"limit": 1000, **filters}))
 
 

@@ -12,6 +12,7 @@ import httpx
 
 from ._calls import UNFINISHED, Call, submission
 from ._errors import RelayError
+from ._filters import require_values
 from ._transport import Batch, Request, encoded
 from .schema import (
     AcceptedSubmission,
@@ -78,8 +79,9 @@ def _outcome(item: BatchItemAnswer) -> AcceptedSubmission | RelayError:
 
 
 def submissions_page(filters: Mapping[str, Any]) -> Call[SubmissionList]:
+    require_values(filters)
     # A query cannot hold an empty list, and without the filter everything would match.
-    if filters.get("external_id") in ([], ()):
+    if any(value in ([], ()) for value in filters.values()):
         return {"items": []}
     query = {name.removesuffix("_"): value for name, value in filters.items()}
     return cast(SubmissionList, (yield Request("GET", "/v1/submissions", {"limit": _PAGE_ITEMS, **query})))

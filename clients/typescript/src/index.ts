@@ -1,6 +1,7 @@
 // Client for judge-relay: submit programs and receive verdicts. The types come from its OpenAPI document.
 import { setTimeout as sleep } from "node:timers/promises";
 import createClient, { type Client } from "openapi-fetch";
+import { requireValues } from "./filters.js";
 import { awaitAll, isUnfinished, nextBatch, type Progress } from "./many.js";
 import { type ProblemFiles, problemZip } from "./problem-zip.js";
 import type { components, paths } from "./schema.js";
@@ -223,6 +224,7 @@ export class Relay {
 
   /** Yields the matching submissions from all pages, newest first. */
   async *submissions(filters: SubmissionFilters = {}): AsyncGenerator<Schemas["SubmissionSummary"], void> {
+    requireValues(filters);
     // A query cannot hold an empty list, and without the filter everything would match.
     if (Array.isArray(filters.external_id) && filters.external_id.length === 0) return;
     let { after } = filters;
@@ -236,6 +238,7 @@ export class Relay {
   /** The newest submission with this id of yours. */
   async find(externalId: string): Promise<Schemas["SubmissionSummary"] | undefined> {
     const params = { query: { external_id: externalId } };
+    requireValues(params.query);
     return (await this.send((signal) => this.api.GET("/v1/submissions", { params, signal }))).items[0];
   }
 
@@ -253,6 +256,7 @@ export class Relay {
 
   /** Starts a rejudge of all matching submissions, once per `key`. Needs an operator. */
   async rejudgeBatch(key: string, selection: Schemas["SelectionBody"], options: RejudgeOptions = {}) {
+    requireValues(selection);
     const request = { params: { header: { "Idempotency-Key": key } }, body: { ...options, selection } };
     const batch = await this.send((signal) => this.api.POST("/v1/admin/rejudge-batches", { ...request, signal }));
     // The route's other response is that of a dry run.
@@ -261,6 +265,7 @@ export class Relay {
 
   /** Yields each user's results, from all pages. */
   async *results(filters: ResultFilters = {}): AsyncGenerator<Schemas["ResultRow"], void> {
+    requireValues(filters);
     const query = { limit: 1000, ...filters };
     do {
       const page = await this.send((signal) => this.api.GET("/v1/results", { params: { query }, signal }));

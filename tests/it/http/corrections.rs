@@ -82,6 +82,28 @@ async fn a_batch_with_a_verdict_filter_shows_queued_submissions_and_patches_them
 }
 
 #[actix::test]
+async fn a_selection_needs_a_field_that_is_not_null() {
+    let scene = scene().await;
+    let scope = json!({"contest": null, "course": null});
+    for (route, mut selection) in [
+        ("rejudge-batches", json!({"user_id": null, "scope": scope})),
+        ("submissions:cancel", json!({"user_id": null, "scope": scope})),
+        ("submissions:redrive", json!({"ids": null, "state": null})),
+        ("submissions:exclude", json!({"user_id": null, "scope": null})),
+        ("submissions:include", json!({"outdated": null})),
+        ("event-replays", json!({"ids": null, "problem_id": null})),
+        ("webhooks/site:repeat", json!({"event_id": null, "state": null})),
+    ] {
+        let path = format!("/v1/admin/{route}");
+        let send =
+            async |selection: &Value| scene.act(ADMIN, &path, &json!({"selection": selection, "dry_run": true})).await;
+        assert_eq!(send(&selection).await.paths(), ["$.selection"], "{route}");
+        selection["from"] = json!("2020-01-01T00:00:00Z");
+        assert_ne!(send(&selection).await.status, 422, "{route}");
+    }
+}
+
+#[actix::test]
 async fn commands_over_a_selection_refuse_an_unknown_tenant() {
     let scene = scene().await;
     let body = json!({"selection": {"problem_id": "p"}, "dry_run": true});
