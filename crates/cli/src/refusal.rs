@@ -5,8 +5,9 @@ use judge_relay_operations::InvalidField;
 /// The fields whose option has another name.
 const RENAMED: &[(&str, &str)] = &[
     ("$", "the command"),
-    ("$.contests", "--contest"),
+    ("$.add_contests", "--contest"),
     ("$.name", "the name"),
+    ("$.remove_contests", "--remove-contest"),
     ("$.selection", "the command"),
     ("$.selection.ids", "--id"),
     ("$.selection.lane", "--in-lane"),

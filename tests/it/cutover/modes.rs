@@ -1,13 +1,13 @@
 //! Which submissions are live, and that a key keeps its answer.
 
 use judge_relay_store::audit::Answered;
-use judge_relay_store::cutover::keys;
+use judge_relay_store::cutover::{CONTESTS_MAX, keys};
 use judge_relay_store::delivery::submissions::{self, Mode, NewSubmission, Submitted};
 use judge_relay_store::upkeep::retention::{Keep, sweep};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-use super::{cutover, enqueue, judged_shadow, numbered, submit, until_one_waits_for_a_lock};
+use super::{cutover, enqueue, judged_shadow, numbered, submit, try_cutover, until_one_waits_for_a_lock};
 use crate::harness::command::run;
 use crate::harness::database::{TestDatabase, connect, rows};
 use crate::harness::seed::{TENANT, finish, new_submission, request_text};
@@ -21,12 +21,17 @@ async fn the_watermark_comes_first_then_the_contests_then_the_percentage() {
         ("verdict-order leverage", "live live live live"),
         ("set --contest finals", "live live live live"),
         ("shadow", "shadow shadow shadow shadow"),
+        ("set --percent 99", "shadow shadow shadow shadow"),
         ("set --contest spring", "live live shadow shadow"),
+        ("set --contest other --contest spring", "live live live live"),
+        ("set --remove-contest spring", "shadow shadow live live"),
+        ("set --no-contests --contest spring", "live live shadow shadow"),
+        ("set --contest finals", "live live shadow shadow"),
         ("set --live-from 2020-01-31T12:00:00Z", "shadow live shadow shadow"),
         ("set --percent 100", "shadow live shadow live"),
         ("set --live-from none", "live live live live"),
         ("shadow", "shadow shadow shadow shadow"),
-        ("set --live-from 2020-01-31T20:00:00+08:00", "shadow live shadow live"),
+        ("set --live-from 2020-01-31T20:00:00+08:00 --percent 100", "shadow live shadow live"),
     ] {
         cutover(&database, command);
         for ((time, contest), expected) in cases.into_iter().zip(expected.split(' ')) {
@@ -39,11 +44,37 @@ async fn the_watermark_comes_first_then_the_contests_then_the_percentage() {
         }
     }
     assert_eq!(database.row(&enqueue("now", "")).await, "live");
-    let output = run(&database, &["cutover", "set", "--live-from", "2999-01-01T00:00:00Z"]);
+    cutover(&database, "shadow");
+    let output = run(&database, &["cutover", "set", "--live-from", "2999-01-01T00:00:00Z", "--percent", "100"]);
     assert!(String::from_utf8_lossy(&output.stdout).contains("Warning: --live-from is in the future"), "{output:?}");
-    assert_eq!(super::try_cutover(&database, "set --live-from none").1, 1);
     assert_eq!(database.row(&enqueue("too-early", "")).await, "shadow");
     assert_eq!(submissions::submit(&database.pool, "other", &[numbered("1")]).await.unwrap(), [Submitted::New]);
+}
+
+#[tokio::test]
+async fn a_change_that_would_do_more_or_less_than_it_says_is_rejected() {
+    let database = TestDatabase::fresh().await;
+    let is_rejected = |command: &str, reason: &str| {
+        let before = cutover(&database, "show");
+        let (output, code) = try_cutover(&database, command);
+        assert!(code == 1 && output["refused"].as_str().unwrap().starts_with(reason), "{command}: {output}");
+        assert_eq!(cutover(&database, "show"), before, "{command}");
+    };
+    cutover(&database, "shadow");
+    is_rejected("set --live-from 2020-01-01", "--live-from must come with what goes live");
+    is_rejected("set --live-from 2999-01-01 --percent 0", "--live-from must come with what goes live");
+
+    assert_eq!(cutover(&database, "set --live-from 2999-01-01 --contest spring")["percent"], 0);
+    assert_eq!(cutover(&database, "set --live-from 2998-01-01")["live_from"], "2998-01-01T00:00:00Z");
+    is_rejected("set --live-from none", "--live-from can't be removed by itself");
+    cutover(&database, "set --live-from none --percent 0");
+    is_rejected("set --live-from 2999-01-01 --percent 100", "--live-from must not be in the future");
+
+    is_rejected("set --remove-contest sprnig", "--remove-contest must name only listed contests");
+    is_rejected("set --remove-contest spring --contest spring", "--remove-contest must not name");
+    let others: String = (1..CONTESTS_MAX).map(|number| format!(" --contest {number}")).collect();
+    cutover(&database, &format!("set --contest spring{others}"));
+    is_rejected("set --contest autumn", "--contest must not make the list longer");
 }
 
 #[tokio::test]

@@ -14,7 +14,10 @@ async fn set_rule(scene: &TestApp<ApiOnly>, body: Value) -> Answer {
 async fn a_back_end_learns_the_mode_reads_its_shadow_and_cancels_keys() {
     let scene = api().await;
     assert_eq!(scene.submit("live", &submission()).await.json()["mode"], "live");
-    let rule = set_rule(&scene, json!({"live_from": "2999-01-01T08:00:00+08:00"})).await.json();
+    set_rule(&scene, json!({"percent": 0})).await;
+    let later = "2999-01-01T08:00:00+08:00";
+    assert_eq!(set_rule(&scene, json!({"live_from": later})).await.paths(), ["$.live_from"]);
+    let rule = set_rule(&scene, json!({"live_from": later, "percent": 100})).await.json();
     assert_eq!((&rule["percent"], &rule["live_from_is_future"]), (&json!(100), &json!(true)));
     assert_eq!(
         scene.submit("then", &with("/submitted_at", json!("2999-01-01T00:00:00Z"))).await.json()["mode"],
@@ -23,7 +26,7 @@ async fn a_back_end_learns_the_mode_reads_its_shadow_and_cancels_keys() {
 
     let first = scene.submit("shadow", &with("/user_name", json!("Ann"))).await;
     assert_eq!((&first.json()["mode"], first.header("idempotency-replayed")), (&json!("shadow"), None));
-    set_rule(&scene, json!({"live_from": null})).await;
+    set_rule(&scene, json!({"live_from": null, "percent": 100})).await;
     let again = scene.submit("shadow", &with("/user_name", json!("Anne"))).await;
     assert_eq!((again.json(), again.header("idempotency-replayed")), (first.json(), Some("true")));
     assert_eq!(rows(&scene.database.client, "select tenant, name from display_names").await, ["judge Ann"]);

@@ -12,12 +12,11 @@ use clap::{Args, Subcommand};
 use judge_relay_base::visible;
 use judge_relay_operations::common::command::Nullable;
 use judge_relay_operations::common::fields::{parse_id, parse_time};
-use judge_relay_operations::common::shell;
 use judge_relay_operations::cutover::{self, CancelKey, SetCutover};
 use judge_relay_operations::delivery::submissions::body::key_problem;
 use judge_relay_store::cutover::{self as store, CutoverRule};
 
-use super::operation::{CommandOutput, Operation, refused, time};
+use super::operation::{CommandOutput, Operation, time};
 use crate::values::with_midnight;
 
 const HELP: &str = "\
@@ -25,9 +24,6 @@ This command works directly on the database. Rule changes, canceled keys and rol
 log.
 
 Exit codes: 0 on success, 1 if something was rejected or is incomplete, 2 if the command line is invalid.";
-
-const REMOVES_WATERMARK: &str = "without the watermark, submissions are live at once. Add --percent to confirm that, \
-                                 or call the cutover off with";
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -84,19 +80,22 @@ fn watermark(text: &str) -> Result<Watermark, &'static str> {
 #[derive(Args)]
 #[group(required = true, multiple = true)]
 struct Conditions {
-    /// Treat submissions made before this time as shadows, regardless of their contest and user. If all submissions
-    /// were shadows until now, using this option by itself also sets --percent to 100.
+    /// Treat submissions made before this time as shadows, regardless of their contest and user. To schedule a switch,
+    /// combine it with --percent or --contest.
     #[arg(long, value_name = "TIME|none", value_parser = watermark)]
     live_from: Option<Watermark>,
-    /// Make this contest live for all users. Repeat the option for several contests. The contests that you specify
-    /// replace the current list.
+    /// Make this contest live for all users, in addition to the contests that are already listed. Repeat the option for
+    /// several contests.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     contest: Vec<String>,
-    /// Clear the list of live contests.
-    #[arg(long, conflicts_with = "contest")]
+    /// Remove this contest from the list of live contests. Repeat the option for several contests.
+    #[arg(long, value_name = "ID", value_parser = parse_id)]
+    remove_contest: Vec<String>,
+    /// Clear the list of live contests. Any that you name with --contest make up the new list.
+    #[arg(long, conflicts_with = "remove_contest")]
     no_contests: bool,
-    /// The percentage of users whose submissions are live outside the listed contests. Raising it adds users and never
-    /// removes any.
+    /// The percentage of users whose submissions outside of contests are live. Raising it adds users and never removes
+    /// any. Contests that aren't listed are only live at 100.
     #[arg(long, value_parser = clap::value_parser!(i32).range(0..=100))]
     percent: Option<i32>,
 }
@@ -119,21 +118,17 @@ pub(super) fn cutover(arguments: &Arguments) -> ExitCode {
                 live_from: Nullable(Some(None)),
                 contests: Some(Vec::new()),
                 percent: Some(0),
-                verdict_order: None,
+                ..SetCutover::default()
             },
             Verb::VerdictOrder { order } => SetCutover {
                 verdict_order: Some(order.split(',').map(str::to_owned).collect()),
                 ..SetCutover::default()
             },
-            Verb::Set(Conditions { live_from: Some(Watermark(None)), percent: None, .. })
-                if store::rule(pool, tenant).await?.live_from_is_future =>
-            {
-                let command = shell::command("cutover shadow", session.tenant);
-                return Ok(refused(format!("{REMOVES_WATERMARK} `{command}`")));
-            }
             Verb::Set(given) => SetCutover {
                 live_from: Nullable(given.live_from.map(|Watermark(time)| time)),
-                contests: (given.no_contests || !given.contest.is_empty()).then(|| given.contest.clone()),
+                contests: given.no_contests.then(Vec::new),
+                add_contests: Some(given.contest.clone()),
+                remove_contests: Some(given.remove_contest.clone()),
                 percent: given.percent,
                 verdict_order: None,
             },
@@ -148,8 +143,8 @@ fn shown(rule: &CutoverRule) -> CommandOutput {
         (100, _) => "all users".to_owned(),
         (0, true) => "none; all new submissions are shadows".to_owned(),
         (0, false) => format!("only the contests {contests}"),
-        (percent, true) => format!("{percent} % of the users"),
-        (percent, false) => format!("the contests {contests}, and {percent} % of the users elsewhere"),
+        (percent, true) => format!("{percent} % of the users outside of contests"),
+        (percent, false) => format!("the contests {contests}, and {percent} % of the users outside of contests"),
     };
     let mut lines = vec![format!("Live: {live}")];
     lines.extend(rule.live_from.map(|from| format!("Live from: {}; earlier submissions are shadows", time(from))));

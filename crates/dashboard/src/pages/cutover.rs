@@ -1,5 +1,6 @@
 //! The tenant's cutover rule, and how its shadow submissions compare with the old pipeline.
 
+use chrono::Timelike;
 use judge_relay_api::admin::cutover::ComparisonQuery;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::cursor_of;
@@ -60,10 +61,6 @@ pub(super) fn filters(context: &PageContext) -> Markup {
 
 fn rule_sheet(context: &PageContext, rule: &CutoverRule) -> Markup {
     let contests = rule.contests.join(", ");
-    // The form would split such an id in two.
-    let has_comma = rule.contests.iter().any(|id| id.contains([',', '，']));
-    let zone = context.preferences.zone;
-    let from = rule.live_from.map(|from| from.with_timezone(&zone).format("%Y-%m-%dT%H:%M:%S").to_string());
     html! {
         section.sheet {
             h2 { (context.label(L::CutoverRule)) }
@@ -79,24 +76,42 @@ fn rule_sheet(context: &PageContext, rule: &CutoverRule) -> Markup {
             }
             @if context.may_operate() { details {
                 summary { (context.label(L::CutoverChange)) }
-                form.act.bar data-method="PATCH" data-url=(context.api("admin/cutover"))
-                    data-confirm=(context.label(L::CutoverChange)) data-ask=(context.label(L::CutoverChangeEffect)) {
-                    label.slim {
-                        span { (context.label(L::CutoverPercent)) }
-                        input type="number" name="percent" value=(rule.percent) min="0" max="100" required data-kind="number";
-                    }
-                    label {
-                        span { (context.label(L::CutoverContests)) }
-                        input name="contests" value=(contests) data-kind="list" data-empty="[]" disabled[has_comma];
-                    }
-                    label.time {
-                        span { (context.label(L::CutoverFrom)) " (" (verbatim(zone.name())) ")" }
-                        input type="datetime-local" step="1" name="live_from" value=[from] data-kind="time" data-empty="null";
-                    }
-                    button { (context.label(L::Save)) }
-                }
+                (change_form(context, rule))
                 p.quiet { (context.label(L::CutoverRollbackHint)) " " code { "judge-relay cutover rollback" } }
             } }
+        }
+    }
+}
+
+/// Sends only what the operator has typed, so that an old page can't undo a rollback or a colleague's change.
+fn change_form(context: &PageContext, rule: &CutoverRule) -> Markup {
+    let zone = context.preferences.zone;
+    let from = rule.live_from.map(|from| {
+        let local = from.with_timezone(&zone);
+        // A browser leaves zero seconds out of the field's value, which would then look like a change.
+        local.format(if local.second() == 0 { "%Y-%m-%dT%H:%M" } else { "%Y-%m-%dT%H:%M:%S" }).to_string()
+    });
+    html! {
+        form.act.bar data-method="PATCH" data-url=(context.api("admin/cutover"))
+            data-confirm=(context.label(L::CutoverChange)) data-ask=(context.label(L::CutoverChangeEffect))
+            data-only-changes=(context.label(L::NothingToSave)) {
+            label.slim {
+                span { (context.label(L::CutoverPercent)) }
+                input type="number" name="percent" min="0" max="100" data-kind="number";
+            }
+            label {
+                span { (context.label(L::CutoverAddContests)) }
+                input name="add_contests" data-kind="list";
+            }
+            label {
+                span { (context.label(L::CutoverRemoveContests)) }
+                input name="remove_contests" data-kind="list";
+            }
+            label.time {
+                span { (context.label(L::CutoverFrom)) " (" (verbatim(zone.name())) ")" }
+                input type="datetime-local" step="1" name="live_from" value=[from] data-kind="time" data-empty="null";
+            }
+            button { (context.label(L::Save)) }
         }
     }
 }

@@ -5,27 +5,35 @@ pub mod import;
 use chrono::{DateTime, Utc};
 use judge_relay_store::cutover::comparison::{self, ATTACH_MAX, Attachment, OldVerdict, old_verdict_name};
 use judge_relay_store::cutover::keys::{self, CancelledKey};
-use judge_relay_store::cutover::{self as store, CONTESTS_MAX, CutoverRule, RuleChange};
+use judge_relay_store::cutover::{self as store, CONTESTS_MAX, CutoverRule, RuleChange, RuleRefusal};
 use judge_relay_tabular as tabular;
 
 use crate::common::command::{Command, FieldValue, Input, Nullable, Validation};
 use crate::common::fields::{Fields, id_problem};
 use crate::common::json_list::first_items;
 use crate::delivery::submissions::body::key_problem;
-use crate::{Outcome, Session, command, done};
+use crate::{InvalidField, Outcome, Session, command, done};
 
 command! {
     /// Changes to the cutover rule. Any fields that you leave out stay unchanged.
     #[schema(as = CutoverBody)]
     pub struct SetCutover {
-        /// Submissions made before this time are shadows. Use null to remove the time. If nothing else is live, setting
-        /// a time also sets `percent` to 100.
+        /// Submissions made before this time are shadows. The rule must include a percentage or a contest to switch to,
+        /// and the time can't be in the future while submissions are live. To remove the time, use null. If it's still
+        /// in the future, also send `percent` to confirm switching now.
         #[schema(value_type = Option<DateTime<Utc>>)]
         pub live_from: Nullable<DateTime<Utc>>,
-        /// Replaces the list of live contests.
+        /// Replaces the whole list of live contests.
         #[schema(max_items = 1_000)]
         pub contests: Option<Vec<String>>,
-        /// The percentage of users whose submissions outside those contests are live.
+        /// Adds these contests to the list.
+        #[schema(max_items = 1_000)]
+        pub add_contests: Option<Vec<String>>,
+        /// Removes these contests from the list.
+        #[schema(max_items = 1_000)]
+        pub remove_contests: Option<Vec<String>>,
+        /// The percentage of users whose submissions outside of contests are live. Contests that aren't listed are only
+        /// live at 100.
         #[schema(minimum = 0, maximum = 100)]
         pub percent: Option<i32>,
         /// A list of failing verdicts, highest first, or `["leverage"]`. If the list is empty, the first failing case
@@ -35,28 +43,46 @@ command! {
 }
 
 fn validate(command: SetCutover, validation: &mut Validation) -> RuleChange {
-    let SetCutover { live_from: Nullable(live_from), contests, percent, verdict_order } = command;
-    if contests.as_ref().is_some_and(|ids| ids.len() > CONTESTS_MAX || ids.iter().any(|id| id_problem(id).is_some())) {
-        validation.report(
-            "$.contests",
-            format!("must be a list of at most {CONTESTS_MAX} texts, each of 1 to 128 characters"),
-        );
+    let SetCutover { live_from: Nullable(live_from), contests, add_contests, remove_contests, percent, verdict_order } =
+        command;
+    let add_contests = add_contests.unwrap_or_default();
+    let remove_contests = remove_contests.unwrap_or_default();
+    validate_contests("$.contests", contests.as_deref().unwrap_or_default(), validation);
+    validate_contests("$.add_contests", &add_contests, validation);
+    validate_contests("$.remove_contests", &remove_contests, validation);
+    if remove_contests.len() <= CONTESTS_MAX && remove_contests.iter().any(|id| add_contests.contains(id)) {
+        validation.report("$.remove_contests", "must not name a contest that's also being added");
     }
     validation.range("$.percent", percent, 0, 100);
     let verdict_order = verdict_order.and_then(|names| {
         validation.parsed("$.verdict_order", store::parse_order(&names.iter().map(String::as_str).collect::<Vec<_>>()))
     });
-    let change = RuleChange { live_from, contests, percent, verdict_order };
+    let change = RuleChange { live_from, contests, add_contests, remove_contests, percent, verdict_order };
     if change == RuleChange::default() {
         validation.report("$", format!("must have at least one of {}", SetCutover::FIELDS.join(", ")));
     }
     change
 }
 
+fn validate_contests(path: &str, ids: &[String], validation: &mut Validation) {
+    if ids.len() > CONTESTS_MAX || ids.iter().any(|id| id_problem(id).is_some()) {
+        validation.report(path, format!("must be a list of at most {CONTESTS_MAX} texts, each of 1 to 128 characters"));
+    }
+}
+
 /// Changes the rule, for new keys and new results only. Returns it as it is now.
 pub async fn set(session: Session<'_>, input: Input<SetCutover>) -> Outcome<CutoverRule> {
     let change = input.validated(validate)?;
-    session.store(store::change(session.pool, session.tenant, &change, session.by)).await
+    let changed = session.store(store::change(session.pool, session.tenant, &change, session.by)).await?;
+    Ok(changed.map_err(|refusal| vec![InvalidField::new(path_of(&refusal), refusal.to_string())])?)
+}
+
+const fn path_of(refusal: &RuleRefusal) -> &'static str {
+    match refusal {
+        RuleRefusal::NothingScheduled | RuleRefusal::InterruptsLive | RuleRefusal::SwitchesEarly => "$.live_from",
+        RuleRefusal::NotListed(_) => "$.remove_contests",
+        RuleRefusal::TooManyContests => "$.add_contests",
+    }
 }
 
 command! {

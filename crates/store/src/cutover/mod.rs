@@ -13,6 +13,7 @@ pub mod comparison;
 pub mod imports;
 pub mod keys;
 pub mod rollback;
+mod rule_change;
 
 use chrono::{DateTime, Utc};
 use diesel::{ExpressionMethods, QueryDsl};
@@ -21,6 +22,7 @@ use judge_relay_protocol::Verdict;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+pub use self::rule_change::{RuleChange, RuleRefusal};
 use super::schema::cutover_rules;
 use super::{Pool, StoreResult};
 use crate::audit::{self, Action, DONE};
@@ -53,7 +55,8 @@ json_row! {
         pub live_from_is_future: bool,
         /// Submissions to these contests are live for all users.
         pub contests: Vec<String>,
-        /// The percentage of users whose submissions outside those contests are live.
+        /// The percentage of users whose submissions outside of contests are live. Contests that aren't listed are only
+        /// live at 100.
         pub percent: i32,
         /// The order of verdicts, highest first, that determines which failing case decides the verdict. If it's empty,
         /// the first failing case decides.
@@ -68,46 +71,6 @@ impl CutoverRule {
     /// Are all new submissions shadows?
     pub fn is_none_live(&self) -> bool {
         self.percent == 0 && self.contests.is_empty()
-    }
-
-    fn apply(&mut self, change: &RuleChange) {
-        let was_off = self.live_from.is_none() && self.is_none_live();
-        self.live_from = change.live_from.unwrap_or(self.live_from);
-        if let Some(contests) = &change.contests {
-            self.contests.clone_from(contests);
-        }
-        self.percent = match change.percent {
-            Some(percent) => percent,
-            // A watermark alone means everybody from that time.
-            None if was_off && self.live_from.is_some() && self.contests.is_empty() => 100,
-            None => self.percent,
-        };
-        if let Some(order) = &change.verdict_order {
-            self.verdict_order.clone_from(order);
-        }
-        if !self.is_none_live() {
-            self.rolled_back_at = None;
-        }
-    }
-}
-
-/// New values for the fields of a [`CutoverRule`]. `None` keeps a field.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RuleChange {
-    /// `Some(None)` removes the watermark.
-    pub live_from: Option<Option<DateTime<Utc>>>,
-    /// Replaces the list.
-    pub contests: Option<Vec<String>>,
-    /// 0 to 100.
-    pub percent: Option<i32>,
-    /// From [`parse_order`].
-    pub verdict_order: Option<Vec<Verdict>>,
-}
-
-impl RuleChange {
-    /// All new submissions become shadows.
-    pub fn none_live() -> RuleChange {
-        RuleChange { live_from: Some(None), contests: Some(Vec::new()), percent: Some(0), verdict_order: None }
     }
 }
 
@@ -144,11 +107,35 @@ async fn read(connection: &mut AsyncPgConnection, tenant: &str) -> StoreResult<C
 }
 
 /// Changes the rule for all replicas at once, writes the audit log, and returns the new rule.
-pub async fn change(pool: &Pool, tenant: &str, change: &RuleChange, by: &str) -> StoreResult<CutoverRule> {
+pub async fn change(
+    pool: &Pool,
+    tenant: &str,
+    change: &RuleChange,
+    by: &str,
+) -> StoreResult<Result<CutoverRule, RuleRefusal>> {
     let mut connection = pool.get().await?;
-    connection.transaction(async |connection| write(connection, tenant, change, by, "cutover.change").await).await
+    connection
+        .transaction(async |connection| {
+            let now = lock(connection, tenant).await?;
+            if let Err(refusal) = change.check(&read(connection, tenant).await?, now) {
+                return Ok(Err(refusal));
+            }
+            write(connection, tenant, change, by, "cutover.change").await.map(Ok)
+        })
+        .await
 }
 
+/// Locks the tenant's rule, and returns the database's time.
+async fn lock(connection: &mut AsyncPgConnection, tenant: &str) -> StoreResult<DateTime<Utc>> {
+    let statement = sql!(
+        "insert into cutover_rules (tenant) values ({tenant}) on conflict (tenant) do update set tenant = {tenant}
+         returning clock_timestamp()",
+        tenant
+    );
+    Ok(statement.get_result(connection).await?)
+}
+
+/// The caller holds the [`lock`].
 async fn write(
     connection: &mut AsyncPgConnection,
     tenant: &str,
@@ -156,14 +143,8 @@ async fn write(
     by: &str,
     action: &'static str,
 ) -> StoreResult<CutoverRule> {
-    let lock = sql!(
-        "insert into cutover_rules (tenant) values ({tenant}) on conflict (tenant) do update set tenant = {tenant}",
-        tenant
-    );
-    lock.execute(connection).await?;
     let before = read(connection, tenant).await?;
-    let mut rule = before.clone();
-    rule.apply(change);
+    let rule = change.applied_to(&before);
     diesel::update(cutover_rules::table.find(tenant))
         .set((
             cutover_rules::live_from.eq(rule.live_from),

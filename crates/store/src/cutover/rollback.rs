@@ -72,6 +72,7 @@ async fn stop_live_intake(pool: &Pool, tenant: &str, by: &str) -> StoreResult<()
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
+            super::lock(connection, tenant).await?;
             super::write(connection, tenant, &RuleChange::none_live(), by, "cutover.rollback").await?;
             let statement = sql!(
                 "update cutover_rules set rolled_back_at = coalesce(rolled_back_at, clock_timestamp())

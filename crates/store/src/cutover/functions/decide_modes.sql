@@ -16,7 +16,9 @@ begin
         select item.tenant, key, submitted_at,
                case when coalesce(asked = 'live', r.tenant is null or (
                         coalesce(submitted_at, clock_timestamp()) >= coalesce(r.live_from, '-infinity')
-                        and (contest_id = any(r.contests) or r.percent = 100 or @schema@.cutover_bucket(r.tenant, user_id) < r.percent)))
+                        and (r.percent = 100 or contest_id = any(r.contests)
+                             -- All users of a contest get the same mode.
+                             or contest_id is null and @schema@.cutover_bucket(r.tenant, user_id) < r.percent)))
                     then 'live'
                     -- An import or an earlier version may have written the submission.
                     else coalesce((select 'live' from @schema@.submissions s where s.tenant = item.tenant and s.idempotency_key = key),
