@@ -27,18 +27,18 @@ query! {
         problem_id: Option<String> = id(),
         /// Include only this user.
         user_id: Option<String> = id(),
-        /// The deadline, such as `2030-01-31T12:00:00Z`. Only submissions that arrived before this time are counted.
+        /// The deadline, such as `2030-01-31T12:00:00Z`. Only submissions that were made before this time count.
         #[param(value_type = Option<String>)]
         to: Option<DateTime<Utc>> = time(),
-        /// Also count submissions that arrived after `to` if their `submitted_at` is before it.
-        #[param(value_type = Option<bool>)]
-        trust_submitted_at: bool = flag(),
+        /// Whether a submission that arrived after `to` counts if its `submitted_at` is before it. The default is true.
+        trust_submitted_at: Option<bool> = boolean(),
     }
 }
 
 impl ResultsQuery {
     pub(crate) fn filter(self) -> ResultFilter {
         let ResultsQuery { contest_id, course_id, problem_id, user_id, to, trust_submitted_at } = self;
+        let trust_submitted_at = trust_submitted_at.unwrap_or(true);
         ResultFilter { contest_id, course_id, problem_id, user_id, to, trust_submitted_at }
     }
 }

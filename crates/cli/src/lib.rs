@@ -14,6 +14,7 @@ mod cutover;
 mod data_loss;
 mod database;
 mod dead_letters;
+mod deadline;
 mod details;
 mod erase;
 mod events;

@@ -3,15 +3,14 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use chrono::{DateTime, Utc};
 use clap::{ArgGroup, Args};
 use judge_relay_operations::common::fields::parse_id;
 use judge_relay_operations::reports::results::ResultFilter;
 use judge_relay_operations::reports::sources::{Export, Extent};
 
+use super::deadline::Deadline;
 use super::operation::{CommandOutput, Operation, refused};
 use super::output::write_new;
-use super::values;
 
 const HELP: &str = "\
 This command reads directly from the database and records the export in the audit log.
@@ -37,13 +36,8 @@ pub struct Arguments {
     /// Only submissions by this user.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     user: Option<String>,
-    /// Only submissions that arrived before this time, such as 2030-01-31T20:00:00+08:00. A date without a time means
-    /// the start of that day in UTC.
-    #[arg(long, visible_alias = "deadline", value_name = "TIME", value_parser = values::time)]
-    to: Option<DateTime<Utc>>,
-    /// Also include submissions that arrived after the deadline if the `submitted_at` in their request is before it.
-    #[arg(long)]
-    trust_submitted_at: bool,
+    #[command(flatten)]
+    deadline: Deadline,
     /// Export every submission, instead of only the one that counts for each user and problem.
     #[arg(long)]
     all: bool,
@@ -57,8 +51,8 @@ pub(super) fn sources(arguments: &Arguments) -> ExitCode {
         course_id: arguments.course.clone(),
         user_id: arguments.user.clone(),
         problem_id: arguments.problem.clone(),
-        to: arguments.to,
-        trust_submitted_at: arguments.trust_submitted_at,
+        to: arguments.deadline.to,
+        trust_submitted_at: arguments.deadline.trust_submitted_at,
     };
     let path = &arguments.file;
     let shown = path.display();

@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use chrono::{DateTime, SecondsFormat, Utc};
+use chrono::SecondsFormat;
 use clap::Args;
 use judge_relay_base::visible;
 use judge_relay_operations::common::fields::parse_id;
@@ -16,8 +16,8 @@ use judge_relay_operations::{OperationError, Outcome, Session};
 use serde_json::json;
 
 use super::conditions::named;
+use super::deadline::Deadline;
 use super::operation::{CommandOutput, Operation, table};
-use super::values;
 
 const HELP: &str = "\
 This command reads directly from the database.
@@ -42,13 +42,8 @@ pub struct Arguments {
     /// Show only this user.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     user: Option<String>,
-    /// Count only submissions that arrived before this time, such as 2030-01-31T20:00:00+08:00. A date without a time
-    /// means the start of that day in UTC.
-    #[arg(long, visible_alias = "deadline", value_name = "TIME", value_parser = values::time)]
-    to: Option<DateTime<Utc>>,
-    /// Also count submissions that arrived after the deadline if the `submitted_at` in their request is before it.
-    #[arg(long)]
-    trust_submitted_at: bool,
+    #[command(flatten)]
+    deadline: Deadline,
     /// Write the table to this CSV file for use in a spreadsheet, instead of printing it. Use `-` for standard output.
     #[arg(long, value_name = "FILE")]
     csv: Option<PathBuf>,
@@ -70,8 +65,8 @@ pub(super) fn results(arguments: &Arguments) -> ExitCode {
         course_id: arguments.course.clone(),
         user_id: arguments.user.clone(),
         problem_id: arguments.problem.clone(),
-        to: arguments.to,
-        trust_submitted_at: arguments.trust_submitted_at,
+        to: arguments.deadline.to,
+        trust_submitted_at: arguments.deadline.trust_submitted_at,
     };
     arguments.operation.operate(async |session| {
         let results = results::whole(session, &filter).await?;

@@ -163,12 +163,17 @@ fn fields(context: &PageContext, courses: &[Choice]) -> Markup {
             label {
                 span { (context.label(L::DeadlineBy)) }
                 select name=(TRUST) {
-                    option value="" { (context.label(L::DeadlineByArrival)) }
-                    option value="true" selected[context.given(TRUST) == "true"] { (context.label(L::DeadlineBySite)) }
+                    option value="" { (context.label(L::DeadlineBySite)) }
+                    option value="false" selected[is_by_arrival(context)] { (context.label(L::DeadlineByArrival)) }
                 }
             }
         }))
     } }
+}
+
+/// Whether the deadline ignores the `submitted_at` that the site has sent.
+fn is_by_arrival(context: &PageContext) -> bool {
+    context.given(TRUST) == "false"
 }
 
 /// Names each problem that has results from older versions. Its button and its command start the same comparison.
@@ -220,7 +225,7 @@ fn query_with(context: &PageContext, more: &[(&str, &str)], without: &[&str]) ->
 /// The name of a user or problem, as a link to the submissions behind its row or column.
 fn heading(context: &PageContext, filter: &str, id: &str, name: Option<&str>) -> Markup {
     // The list filters only by arrival, so its deadline would hide submissions that count by the site's time.
-    let without: &[&str] = if context.given(TRUST) == "true" { &[TRUST, "to"] } else { &[TRUST] };
+    let without: &[&str] = if is_by_arrival(context) { &[TRUST] } else { &[TRUST, "to"] };
     let list = context.to(&format!("submissions?{}", query_with(context, &[(filter, id)], without)));
     html! {
         a.wrapped.name href=(list) translate="no" { (verbatim(name.unwrap_or(id))) }

@@ -75,7 +75,7 @@ async fn the_offered_rejudge_updates_old_results(site: &TestApp<Processes>) {
     let command = "judge-relay rejudge batch --problem echo --course cs1 --outdated --wait";
     assert!(course.results(&[]).contains(command));
     assert!(course.results(&["--csv", "-"]).contains(command));
-    let cut = course.results(&["--deadline", "2020-01-31"]);
+    let cut = course.results(&["--deadline", "2020-01-31T00:00:00Z"]);
     assert!(cut.ends_with("before 2020-01-31T00:00:00Z (UTC) count. Left out as late: 2.\n"), "{cut}");
 
     let page = async || site.visit("/dashboard/results?course_id=cs1", "operator").await.text;

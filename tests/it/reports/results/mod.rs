@@ -14,11 +14,11 @@ mod recount;
 
 use judge_relay_store::delivery::submissions::NewSubmission;
 
-use crate::harness::command::run;
+use crate::harness::command::{run, run_on};
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::new_submission;
 use crate::http::operators::{OPERATOR, scene};
-use crate::http::{CLIENT, api, submission};
+use crate::http::{ADMIN, CLIENT, api, submission};
 
 #[tokio::test]
 async fn the_csv_has_plain_values() {
@@ -51,7 +51,7 @@ async fn bad_parameters_are_named() {
 }
 
 #[actix::test]
-async fn a_late_delivery_counts_only_on_request() {
+async fn a_late_delivery_counts_unless_only_arrivals_are_trusted() {
     let scene = scene().await;
     let mut body = submission();
     body["user_id"] = "punctual".into();
@@ -59,18 +59,45 @@ async fn a_late_delivery_counts_only_on_request() {
     assert_eq!(scene.submit("late", &body).await.status, 202);
     let session = scene.session(OPERATOR).await;
     for (query, counts) in [
-        ("to=2020-01-01T00:00:01Z", false),
+        ("to=2020-01-01T00:00:01Z", true),
+        ("to=2020-01-01T00:00:01Z&trust_submitted_at=false", false),
         ("to=2020-01-01T00:00:01Z&trust_submitted_at=true", true),
-        ("to=2020-01-01T00:00:00Z&trust_submitted_at=true", false),
+        ("to=2020-01-01T00:00:00Z", false),
     ] {
         let json = scene.get(&format!("/v1/results?{query}"), CLIENT).await;
         let csv = scene.get(&format!("/v1/results.csv?{query}"), CLIENT).await;
         let page = scene.page(&session, &format!("results?{query}")).await;
         assert_eq!(page.text.contains("submissions?user_id=punctual\""), counts, "{query}");
-        assert_eq!(page.text.contains("01Z&amp;trust_submitted_at=true\">Download"), counts, "{query}");
+        let download = format!("{}\">Download", query.replace(':', "%3A").replace('&', "&amp;"));
+        assert_eq!(page.text.contains(&download), counts, "{query}");
         for answer in [json, csv] {
             assert_eq!((answer.status, answer.text.contains("punctual")), (200, counts), "{query}");
         }
+    }
+    let results = ["results", "--tenant", "judge", "--deadline", "2020-01-01T00:00:01Z"];
+    for (options, counts) in
+        [(&[][..], true), (&["--trust-submitted-at"], true), (&["--trust-submitted-at=false"], false)]
+    {
+        let output = run_on(scene.database_url(), &[&results, options].concat());
+        assert!(output.status.success(), "{output:?}");
+        assert_eq!(String::from_utf8_lossy(&output.stdout).contains("punctual"), counts, "{options:?}");
+    }
+}
+
+#[actix::test]
+async fn a_date_is_no_deadline() {
+    let scene = api().await;
+    for route in ["results", "results.csv", "admin/sources.zip"] {
+        let answer = scene.get(&format!("/v1/{route}?problem_id=p&to=2030-01-31"), ADMIN).await;
+        assert_eq!(answer.paths(), ["query to"], "{route}");
+        assert!(answer.text.contains("2030-01-31T12:00:00Z"), "{answer:?}");
+    }
+    let page = scene.page(&scene.session(ADMIN).await, "results?to=2030-01-31").await;
+    assert!(page.text.contains("must be a time with its offset"), "{}", page.text);
+    for command in [&["results"][..], &["sources", "-"]] {
+        let output = run_on(scene.database_url(), &[command, &["--problem", "p", "--deadline", "2030-01-31"]].concat());
+        assert_eq!(output.status.code(), Some(2));
+        assert!(String::from_utf8_lossy(&output.stderr).contains("write 2030-02-01T00:00:00Z"), "{output:?}");
     }
 }
 

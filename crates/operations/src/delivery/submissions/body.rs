@@ -80,7 +80,7 @@ pub struct SubmissionBody {
     #[schema(value_type = RequestSchema)]
     pub request: Box<RawValue>,
     /// When the user made the submission, including a time zone offset. The default is now. It's only used during a
-    /// cutover, and for the results deadline if you set `trust_submitted_at`.
+    /// cutover, and to decide whether the submission meets a deadline.
     pub submitted_at: Option<DateTime<Utc>>,
     /// Overrides the cutover rule. If the key belongs to a shadow, `live` also submits it live. A key that's already
     /// live stays live.
