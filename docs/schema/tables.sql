@@ -347,6 +347,7 @@ CREATE TABLE imported_submissions (
     run_id uuid,
     run_hash bigint,
     score_hash bigint,
+    is_replaced boolean NOT NULL DEFAULT false,
     CONSTRAINT imported_submissions_pkey PRIMARY KEY (tenant, external_id),
     CONSTRAINT imported_submissions_submission_id_key UNIQUE (submission_id)
 );

@@ -146,6 +146,8 @@ pub enum StoredRow {
         hashes: Hashes,
         /// False once it was rejudged or excluded, or has expired.
         can_change: bool,
+        /// Has a live submission replaced it since?
+        is_replaced: bool,
     },
     /// A submission has its key or external id.
     Other {
@@ -218,7 +220,7 @@ pub enum RowRefusal {
 /// Decides so that no submission counts twice.
 pub fn decide(item: &OldSubmission, stored: &StoredRow, policy: &ImportPolicy) -> RowDecision {
     match *stored {
-        StoredRow::Imported { id, hashes: before, can_change } => {
+        StoredRow::Imported { id, hashes: before, can_change, is_replaced } => {
             let now = item.hashes();
             let has_new_request = now.request.is_some() && now.request != before.request;
             let has_new_score = now.score.is_some() && now.score != before.score;
@@ -226,6 +228,8 @@ pub fn decide(item: &OldSubmission, stored: &StoredRow, policy: &ImportPolicy) -
             let conflicts = now.result != before.result || has_new_request && item.request.is_some();
             if now.identity != before.identity {
                 RowDecision::Refuse(RowRefusal::OtherIdentity(id))
+            } else if is_replaced {
+                RowDecision::Live
             } else if !conflicts && !has_new_request && !has_new_score {
                 RowDecision::Unchanged
             } else if can_change && policy.update {

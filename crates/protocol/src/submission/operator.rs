@@ -24,6 +24,8 @@ pub enum CommandRefusal {
     ExcludedAlready,
     /// Only an excluded submission can be included.
     NotExcluded,
+    /// It was imported, and then judged live under another ID.
+    Replaced,
 }
 
 impl fmt::Display for CommandRefusal {
@@ -45,6 +47,9 @@ impl fmt::Display for CommandRefusal {
             }
             CommandRefusal::ExcludedAlready => f.write_str("it is excluded already"),
             CommandRefusal::NotExcluded => f.write_str("it is not excluded"),
+            CommandRefusal::Replaced => {
+                f.write_str("it was imported, and the live submission with the same external ID counts instead")
+            }
         }
     }
 }

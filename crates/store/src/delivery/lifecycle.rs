@@ -8,6 +8,7 @@ use judge_relay_protocol::submission::{Lifecycle, State};
 use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
 
+use super::replaced_imports;
 use crate::db::sql::{row, sql};
 use crate::schema::submissions;
 use crate::{OrUnknown, StoreResult};
@@ -46,6 +47,8 @@ pub struct LockedSubmission {
     pub newest_heard: Option<Generation>,
     /// Is it left out of the counters?
     pub is_excluded: bool,
+    /// Is it an imported submission that a live one has replaced?
+    pub is_replaced: bool,
 }
 
 row! {
@@ -55,6 +58,7 @@ row! {
         verdict_generation: Option<i32>,
         newest_heard: Option<i32>,
         is_excluded: bool,
+        is_replaced: bool,
     }
 }
 
@@ -78,19 +82,20 @@ pub(crate) async fn lock(
         "select s.id, s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used, s.verdict_generation,
                 (select max(r.generation) from results r where r.submission_id = s.id and r.disposition = 'future')
                     as newest_heard,
-                s.excluded_at is not null as is_excluded
+                s.excluded_at is not null as is_excluded, {is_replaced} as is_replaced
          from submissions s where s.id = any({ids}) and s.tenant = {tenant}",
         ids = &ids,
-        tenant
+        tenant,
+        is_replaced = replaced_imports::is_replaced()
     );
     let rows: Vec<Row> = read.load(connection).await?;
     rows.into_iter().map(from_row).collect()
 }
 
 fn from_row(row: Row) -> StoreResult<(SubmissionId, LockedSubmission)> {
-    let Row { id, lifecycle, verdict_generation, newest_heard, is_excluded } = row;
+    let Row { id, lifecycle, verdict_generation, newest_heard, is_excluded, is_replaced } = row;
     let lifecycle = lifecycle.of_submission(id)?;
     let verdict_generation = verdict_generation.map(Generation);
     let newest_heard = newest_heard.map(Generation);
-    Ok((SubmissionId(id), LockedSubmission { lifecycle, verdict_generation, newest_heard, is_excluded }))
+    Ok((SubmissionId(id), LockedSubmission { lifecycle, verdict_generation, newest_heard, is_excluded, is_replaced }))
 }

@@ -35,6 +35,7 @@ pub mod lanes;
 pub(crate) mod lifecycle;
 pub mod live_status;
 pub mod outbox;
+pub(crate) mod replaced_imports;
 pub mod submissions;
 pub mod transitions;
 pub(crate) mod verdict_order;

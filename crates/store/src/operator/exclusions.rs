@@ -6,7 +6,7 @@ use std::collections::HashMap;
 
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;
-use judge_relay_protocol::submission::operator;
+use judge_relay_protocol::submission::operator::{self, CommandRefusal};
 
 use crate::audit::{self, Action, Answered, DONE};
 use crate::db::sql::sql;
@@ -84,7 +84,9 @@ async fn change_in(
     let found = lifecycle::lock(connection, asked.tenant, ids).await?;
     let (mut done, mut generations, mut refused) = (Vec::new(), Vec::new(), HashMap::new());
     for (id, row) in &found {
-        if let Err(refusal) = operator::set_excluded(&row.lifecycle, row.is_excluded, excludes) {
+        if row.is_replaced && !excludes {
+            refused.insert(*id, CommandRefusal::Replaced.to_string());
+        } else if let Err(refusal) = operator::set_excluded(&row.lifecycle, row.is_excluded, excludes) {
             refused.insert(*id, refusal.to_string());
         } else {
             done.push(id.0);

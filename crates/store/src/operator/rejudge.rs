@@ -22,8 +22,7 @@ use crate::{OwnRule, Pool, RefusedRows, StoreError, StoreResult};
 pub const LANE: &str = "rejudge";
 
 /// Why a submission without a request is refused.
-pub const NO_REQUEST: &str =
-    "it cannot be rejudged: it has no source; add one with `submissions import FILE --update --with-sources`";
+pub const NO_REQUEST: &str = "it cannot be rejudged: it has no source; add one with `submissions import FILE --update`";
 
 /// Why a submission that another pipeline has taken over is refused.
 const HANDED_OVER: &str = "it was handed over to the old pipeline, so a verdict here would count it twice";
@@ -63,7 +62,8 @@ async fn is_any_handed_over(
 }
 
 /// Starts new generations in the caller's transaction and returns them. It skips submissions that belong to another
-/// tenant, have changed generation or have no request. Fails with `Refused` if one was handed over to another pipeline.
+/// tenant, have changed generation, were replaced or have no request. Fails with `Refused` if one was handed over to
+/// another pipeline.
 pub(crate) async fn start_generations(
     connection: &mut AsyncPgConnection,
     items: &[RejudgeItem],
@@ -82,7 +82,8 @@ pub(crate) async fn start_generations(
     let planned: Vec<(&RejudgeItem, Generation)> = items
         .iter()
         .filter_map(|item| {
-            let row = found.get(&item.submission).filter(|row| row.lifecycle.generation == item.from)?;
+            let row =
+                found.get(&item.submission).filter(|row| row.lifecycle.generation == item.from && !row.is_replaced)?;
             Some((item, operator::rejudge(&row.lifecycle, row.newest_heard)))
         })
         .collect();
@@ -149,6 +150,9 @@ async fn rejudge_in(
         started => started?,
     };
     let Some(generation) = started.remove(&id) else {
+        if lifecycle::lock(connection, command.tenant, &[id]).await?.values().any(|row| row.is_replaced) {
+            return Ok(Answered::Refused(operator::CommandRefusal::Replaced.to_string()));
+        }
         let reason = "it changed while its request was read, or has no request text; try again".to_owned();
         return Ok(Answered::Refused(reason));
     };

@@ -3,6 +3,7 @@
 mod files;
 mod rejudges;
 mod repeats;
+mod replaced;
 mod scores;
 mod sources;
 mod undo;

@@ -41,7 +41,7 @@ async fn the_dry_run_says_why_rows_cannot_be_rejudged() {
         row(11, "p", "cpp", r#"["a", "b"]"#),
     ];
     let file = rows.concat();
-    assert_eq!(warnings(&import_file(url, &file, &[])), json!({"source_not_read": 10}));
+    assert_eq!(warnings(&import_file(url, &file, &["--with-sources=false"])), json!({}));
     let options = ["--dry-run", "--update", "--with-sources", "--language", "g++ -std=c++17=cpp"];
     let dry = import_file(url, &file, &options);
     let expected = json!({
@@ -75,7 +75,7 @@ async fn a_source_keeps_its_white_space_but_not_a_tables_padding() {
         (table(4, " | ", "print(1)  "), "none"),
     ];
     for (file, escapes) in files {
-        import_file(&database.stores.database_url, &file, &["--with-sources", "--escapes", escapes]);
+        import_file(&database.stores.database_url, &file, &["--escapes", escapes]);
     }
     let stored: Vec<String> = programs(&database).await.into_iter().map(|program| program.source).collect();
     assert_eq!(stored, [source, source, source, "print(1)"]);
@@ -84,7 +84,7 @@ async fn a_source_keeps_its_white_space_but_not_a_tables_padding() {
 #[tokio::test]
 async fn an_update_leaves_a_submission_outdated() {
     let database = TestDatabase::fresh().await;
-    let import = |file: &str| import_file(&database.stores.database_url, file, &["--with-sources", "--update"]);
+    let import = |file: &str| import_file(&database.stores.database_url, file, &["--update"]);
     let stored = "select number, score from submissions, judge_requests, problem_versions v
                   where v.id = problem_version and strpos(body, v.id::text) > 0";
     let file = row(1, "p", "c", "first");
@@ -108,7 +108,7 @@ async fn guessed_escapes_damage_no_source() {
     let import = |id: u32, separator: &str, contest: &str, cell: &str| {
         let header = "id,user,problem,verdict,submitted_at,contest,language,source";
         let file = format!("{header}\n{id},ann,p,WA,1700000000,{contest},py,\"{cell}\"\n").replace(',', separator);
-        warnings(&import_file(&database.stores.database_url, &file, &["--with-sources"]))
+        warnings(&import_file(&database.stores.database_url, &file, &[]))
     };
     let source = "a = \\\n1\nprint(\"a\\n\")\n";
     // CSV with the nulls of tools that escape with backslashes.

@@ -135,7 +135,7 @@ pub(super) const COUNTERS: &[&str] = &[
           (select coalesce(sum(submits), 0) as problems from problem_stats_now) p,
           (select coalesce(sum(submits), 0) as users from user_stats_now) u,
           (select count(distinct aggregate_id) + (select removed from sweeps where kind = 'verdicts')
-                  - (select count(excluded_at) from submissions)
+                  - (select count(excluded_at) from submissions where counted_verdict is not null)
                   + (select count(*) from submissions s
                      where (swept_at is not null or exists (select from imported_submissions i where i.submission_id = s.id))
                        and counted_verdict is not null and not exists (

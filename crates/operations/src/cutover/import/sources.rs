@@ -1,7 +1,7 @@
 //! The program in a row, with which its uploaded problem can rejudge it. An unusable program causes a warning, and
 //! never refuses its row.
 
-use clap::Args;
+use clap::{ArgAction, Args};
 use judge_relay_judging::job::SOURCE_BYTES_MAX;
 use judge_relay_judging::languages::{BuiltInLanguage, canonical_language};
 use judge_relay_judging::problem::stored::{LanguageOptions, StoredRequest};
@@ -17,11 +17,12 @@ use crate::delivery::submissions::short_form;
 #[derive(Args, Clone, Debug)]
 pub(super) struct SourceOptions {
     /// Import each row's program from the language and source columns, so that you can rejudge it with the uploaded
-    /// problem.
-    #[arg(long)]
+    /// problem. Set this to false to leave the programs out.
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, default_value_t = true)]
+    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     with_sources: bool,
     /// Map one of your language names to a language, as in 'GNU C++17=cpp' or 6=java. You can specify more than one.
-    #[arg(long, value_name = "NAME=LANGUAGE", value_parser = language_mapping, requires = "with_sources")]
+    #[arg(long, value_name = "NAME=LANGUAGE", value_parser = language_mapping)]
     language: Vec<LanguageMapping>,
 }
 
@@ -48,11 +49,9 @@ pub(super) struct SourceReader<'a> {
 impl SourceReader<'_> {
     /// Gives the submission its program, unless it has a whole request. `problem` is its uploaded problem.
     pub(super) fn add(&self, item: &mut OldSubmission, row: &Row, problem: Option<&Version>) -> Option<Warning> {
-        if item.request.is_some() {
+        let has_program = row.get("source").is_some() || row.get("language").is_some();
+        if item.request.is_some() || !self.options.with_sources || !has_program {
             return None;
-        }
-        if !self.options.with_sources {
-            return row.get("source").map(|_| WarningKind::SourceNotRead.into());
         }
         self.read(row, &item.problem_id, problem).map(|program| item.program = Some(program)).err()
     }

@@ -20,7 +20,6 @@ pub(super) enum WarningKind {
     NoMaxScore,
     NoScore,
     OtherMaxScore,
-    SourceNotRead,
     NoSource,
     SourceEncoding,
     SourceEscaped,
@@ -61,9 +60,6 @@ impl WarningKind {
             Self::NoScore => "without a score, although their problem has points: add a column score",
             Self::OtherMaxScore => {
                 "with a maximum score that differs from the uploaded problem's points: scores are not rescaled"
-            }
-            Self::SourceNotRead => {
-                "with a source that is not read: if it is the program, pass --with-sources to allow rejudges"
             }
             Self::NoSource => "source left out: it is missing; add it, or map it with --column source=HEADER",
             Self::SourceEncoding => "source left out: it is not valid in the file's encoding; check --encoding",

@@ -5,6 +5,7 @@
 
 select
     earlier.submission_id, earlier.identity_hash, earlier.result_hash, earlier.request_hash, earlier.score_hash,
+    earlier.is_replaced,
     coalesce((select last_generation = 1 from submissions s where s.id = earlier.submission_id), false) as can_change,
     other.id, other.is_same, other.is_cancelled, shadow.key as shadow_key
 from unnest({external_ids}::text[], {keys}::text[], {user_ids}::text[], {problem_ids}::text[])

@@ -14,6 +14,7 @@ use uuid::Uuid;
 use crate::audit::{self, Action};
 use crate::db::hidden_tenant::HiddenTenant;
 use crate::db::sql::{Sql, column, row, sql, sql_file};
+use crate::delivery::replaced_imports;
 use crate::{Pool, StoreResult};
 
 /// Admits one batch or undo of a tenant at a time.
@@ -59,6 +60,7 @@ row! {
         result_hash: i64,
         request_hash: Option<i64>,
         score_hash: Option<i64>,
+        is_replaced: bool,
     }
 }
 
@@ -98,10 +100,13 @@ pub async fn plan(
     );
     let rows: Vec<Row> = statement.load(connection).await?;
     let stored = |row: &Row| match (row.earlier_import, row.other) {
-        (Some(EarlierImport { submission_id, identity_hash, result_hash, request_hash, score_hash }), _) => {
+        (
+            Some(EarlierImport { submission_id, identity_hash, result_hash, request_hash, score_hash, is_replaced }),
+            _,
+        ) => {
             let hashes =
                 Hashes { identity: identity_hash, result: result_hash, request: request_hash, score: score_hash };
-            StoredRow::Imported { id: submission_id, hashes, can_change: row.can_change }
+            StoredRow::Imported { id: submission_id, hashes, can_change: row.can_change, is_replaced }
         }
         (_, Some(OtherSubmission { id, is_same, is_cancelled })) => StoredRow::Other { id, is_same, is_cancelled },
         _ => StoredRow::Nothing,
@@ -122,7 +127,7 @@ pub async fn import(
     action: Option<&Action<'_>>,
 ) -> StoreResult<Vec<RowDecision>> {
     let (tenant, mut connection) = (run.tenant, pool.get().await?);
-    connection
+    let decisions = connection
         .transaction(async |connection| {
             lock_imports(tenant).execute(connection).await?;
             let (mut decisions, keys) = plan(connection, tenant, items, policy).await?;
@@ -144,9 +149,12 @@ pub async fn import(
             let taken =
                 items.iter().zip(&decisions).filter(|(_, decision)| !matches!(decision, RowDecision::Refuse(_)));
             note_names(connection, tenant, taken.flat_map(|(item, _)| item.names()).collect()).await?;
-            Ok(decisions)
+            StoreResult::Ok(decisions)
         })
-        .await
+        .await?;
+    // Also for unchanged rows, so that a rerun completes an import that was killed here.
+    replaced_imports::replace_overtaken(&mut connection, tenant, &column(items, |item| &*item.external_id)).await?;
+    Ok(decisions)
 }
 
 /// Renews the planner's statistics. Plans for the tables as they were before an import may scan a whole tenant.

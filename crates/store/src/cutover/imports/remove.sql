@@ -6,7 +6,7 @@
 with deleted as (
     delete from submissions
     where id = any({ids})
-    returning id, tenant, user_id, problem_id, contest_id, course_id, verdict, created_at
+    returning id, tenant, user_id, problem_id, contest_id, course_id, verdict, created_at, excluded_at
 ),
 
 recorded as (
@@ -50,7 +50,8 @@ deltas as (
         array_agg(-(verdict = 'accepted')::integer),
         array_agg(-(not starts_with(verdict, 'compile_'))::integer)
     from deleted
-    where verdict is not null
+    -- One that a live submission has replaced has already left the counters.
+    where verdict is not null and excluded_at is null
     having count(*) > 0
 ),
 

@@ -51,7 +51,7 @@ added as (
 locked as materialized (
     select id, verdict
     from submissions
-    where id = any(array(select id from item where is_update)) and last_generation = 1
+    where id = any(array(select id from item where is_update)) and last_generation = 1 and excluded_at is null
     order by id
     for update
 ),

@@ -11,6 +11,7 @@ use super::{Blame, Decided, ResultRules, SubmissionForVerdict};
 use crate::db::hidden_tenant::HiddenTenant;
 use crate::db::sql::{column, sql, sql_file};
 use crate::delivery::outbox::milliseconds;
+use crate::delivery::replaced_imports;
 use crate::delivery::transitions::{self, BudgetChange, Judge, Park, Requeue};
 use crate::{StoreError, StoreResult};
 
@@ -29,6 +30,9 @@ pub(super) async fn write(
     let judged = decided.iter().filter(|one| matches!(one.applied, Applied::Verdict(_)));
     let judged: Vec<Uuid> = judged.map(|one| one.incoming.submission.0).collect();
     transitions::end_overtaken_work(connection, &judged).await?;
+    let replacing: Vec<Uuid> =
+        judged.into_iter().filter(|id| rows.get(id).is_some_and(|row| row.replaces_import)).collect();
+    replaced_imports::replace(connection, &replacing).await?;
     write_retries(connection, decided, rows, blame, rules, random).await?;
     let finished: Vec<Uuid> = decided.iter().map(|one| one.incoming.judge_id.0).collect();
     transitions::forget_withdrawn(connection, &finished).await?;

@@ -291,7 +291,7 @@ fn decide_one<'a>(
     };
     let attempt_is_known = attempt.is_some();
     let is_live = attempt.is_some_and(|attempt| attempt.state.is_live());
-    let leaves_nothing_open = is_live && row.as_ref().is_some_and(|row| !row.needs_operator);
+    let leaves_nothing_open = is_live && row.as_ref().is_some_and(|row| !row.needs_operator && !row.replaces_import);
     if let (Some(row), true) = (row, applied.has_effect()) {
         update_row(row, &applied, attempt_is_known);
         let state = match applied {

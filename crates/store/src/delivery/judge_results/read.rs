@@ -18,7 +18,7 @@ use crate::db::sql::{row, sql, sql_file};
 use crate::delivery::controller::{self, CurrentModel};
 use crate::delivery::lifecycle::LifecycleRow;
 use crate::delivery::submissions::TRIAL_USER;
-use crate::delivery::verdict_order;
+use crate::delivery::{replaced_imports, verdict_order};
 use crate::{OrUnknown, StoreResult};
 
 /// The fields of a locked submission that its verdict needs.
@@ -44,6 +44,8 @@ pub struct SubmissionForVerdict {
     pub problem_version: Option<Uuid>,
     pub lane: String,
     pub created_at: Time,
+    /// Whether an import has stored it too, and still counts it.
+    pub replaces_import: bool,
 }
 
 impl SubmissionForVerdict {
@@ -84,6 +86,7 @@ row! {
         problem_version: Option<Uuid>,
         lane: String,
         created_at: Time,
+        replaces_import: bool,
     }
 }
 
@@ -113,10 +116,7 @@ pub(super) struct Read {
 pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incoming]) -> StoreResult<Read> {
     let ids: Vec<Uuid> = incoming.iter().map(|one| one.submission.0).collect();
     let judge_ids: Vec<Uuid> = incoming.iter().map(|one| one.judge_id.0).collect();
-    let lock = sql!(
-        "select judged.id from submissions judged where judged.id = any({ids}) order by judged.id for update",
-        ids = &ids
-    );
+    let lock = replaced_imports::lock_with_counterparts(&ids);
     let attempts = sql!(
         "select judge_id, state, finish_hash,
                 case when progress_at is null and finish_hash is null and event_id is not null then started_at end
@@ -125,7 +125,12 @@ pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incomi
          from judge_attempts where judge_id = any({judge_ids})",
         judge_ids
     );
-    let submissions = sql_file!("read_submissions.sql", ids = &ids, owner = owner_unless_run("s.tenant"));
+    let submissions = sql_file!(
+        "read_submissions.sql",
+        ids = &ids,
+        owner = owner_unless_run("s.tenant"),
+        counterpart = replaced_imports::counterpart()
+    );
     // `biased` sends the lock first. Without it, `join!` rotates the order in which it polls.
     let (lock, submissions, attempts, controller) = tokio::join!(
         biased;
@@ -182,6 +187,7 @@ fn submission_row(columns: SubmissionColumns) -> StoreResult<SubmissionForVerdic
         problem_version: columns.problem_version,
         lane: columns.lane,
         created_at: columns.created_at,
+        replaces_import: columns.replaces_import,
     })
 }
 

@@ -21,7 +21,8 @@ select
     ) as verdict_order,
     r.problem_version is not null
         and (select is_scored from problem_versions where id = r.problem_version) as is_scored,
-    r.problem_version, s.lane, s.created_at
+    r.problem_version, s.lane, s.created_at,
+    {counterpart} is not null as replaces_import
 from submissions s
 left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
 where s.id = any({ids})

@@ -6,6 +6,7 @@ select
     array(select key from jsonb_each_text(r.decided_at) where value::timestamptz > b.created_at),
     coalesce(
         s.state = 'cancelled' and s.updated_at > b.created_at
+        or {is_replaced}
         -- Without a patch, it would only repeat the newer rejudge. A comparison does that on purpose.
         or b.patch is null and not b.is_shadow and (r.decided_at ->> 'rejudge')::timestamptz > b.created_at,
         false

@@ -11,6 +11,7 @@ use uuid::Uuid;
 
 use super::shadows;
 use crate::db::sql::{column, row, sql, sql_file};
+use crate::delivery::replaced_imports;
 use crate::delivery::transitions::{RejudgeItem, RejudgeOrder};
 use crate::operator::rejudge;
 use crate::reports::selection::{self, Selection};
@@ -102,7 +103,9 @@ pub struct Next {
 /// Returns up to `limit` waiting items that the batch may start now.
 pub async fn next(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Vec<Next>> {
     type Row = (Uuid, Option<i32>, bool, Option<String>, Vec<String>, bool);
-    let rows: Vec<Row> = sql_file!("next_items.sql", batch, limit).load(&mut pool.get().await?).await?;
+    let rows: Vec<Row> = sql_file!("next_items.sql", batch, limit, is_replaced = replaced_imports::is_replaced())
+        .load(&mut pool.get().await?)
+        .await?;
     let next = |(id, generation, has_request, body, newer_parts, is_overtaken): Row| Next {
         submission: SubmissionId(id),
         from: generation.map(Generation),

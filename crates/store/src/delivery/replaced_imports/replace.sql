@@ -1,0 +1,29 @@
+-- Excludes the imported counterparts of live submissions that have a verdict. Triggers on `submissions` move the
+-- counters, the accepts and the scores.
+
+with live as materialized (
+    select s.id, s.tenant, s.idempotency_key, {counterpart} as imported_id
+    from submissions s
+    where s.id = any({ids}) and s.verdict is not null
+),
+
+excluded_imports as (
+    update submissions s
+    set
+        excluded_at = coalesce(s.excluded_at, clock_timestamp()),
+        exclusion_reason = coalesce(s.exclusion_reason, 'replaced by the live submission ' || live.id),
+        updated_at = clock_timestamp()
+    from live
+    where s.id = any(array(select imported_id from live)) and s.id = live.imported_id
+    returning s.id, s.created_at, live.tenant, live.idempotency_key
+),
+
+marked as (
+    update imported_submissions set is_replaced = true where submission_id = any(array(select id from excluded_imports))
+)
+
+-- The live submission meets the deadlines that the imported one met, unless its request has a time of its own.
+update submission_keys k
+set submitted_at = e.created_at
+from excluded_imports e
+where k.tenant = e.tenant and k.idempotency_key = e.idempotency_key and k.submitted_at is null

@@ -1,0 +1,1 @@
+alter table imported_submissions drop column is_replaced;
