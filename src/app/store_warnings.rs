@@ -28,10 +28,6 @@ pub(super) fn of_postgresql(facts: &ServerFacts, config: &Config) -> Vec<Warning
                     JUDGE_RELAY_ACCEPT_FSYNC_OFF=true if the provider makes commits durable in another way";
         warnings.push((Level::Error, text.to_owned()));
     }
-    if !facts.has_synchronous_commit {
-        let text = "PostgreSQL runs with synchronous_commit off: a crash loses what was acknowledged; turn it on";
-        warnings.push((Level::Error, text.to_owned()));
-    }
     warnings
 }
 

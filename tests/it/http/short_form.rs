@@ -155,8 +155,9 @@ async fn the_sql_function_needs_its_grant_and_keeps_to_the_bound_tenants() {
     rows(&client, &format!("create role {role}")).await;
     for (change, expected) in [
         ("select 1".to_owned(), Some("42501")),
-        (format!("grant execute on function enqueue_source to {role}"), None),
+        (format!("grant execute on function enqueue_source to {role}"), Some("42501")),
         (format!("insert into enqueue_bindings values ('{role}', 'other')"), Some("42501")),
+        (format!("insert into enqueue_bindings values ('{role}', 'judge')"), None),
     ] {
         rows(&client, &format!("reset session authorization; {change}; set session authorization {role}")).await;
         let refusal = by_sql(&client, "k", &short(&json!({}))).await.err();

@@ -68,6 +68,17 @@ async fn default_privileges_are_reported_but_not_the_grants_of_the_manual() {
     correct_rights_of(&database, &backend).await;
 }
 
+#[tokio::test]
+async fn only_views_that_follow_the_bindings_may_be_open_to_everybody() {
+    let database = TestDatabase::fresh().await;
+    database.execute("grant select on all tables in schema public to public").await;
+    correct_rights_of(&database, "PUBLIC").await;
+    let differing = "select relname from pg_class
+                     where relnamespace = 'public'::regnamespace and relkind = 'v'
+                         and has_table_privilege('public', oid, 'select') <> (pg_get_viewdef(oid) ~ 'readable_tenants')";
+    assert_eq!(database.rows(differing).await, [""; 0]);
+}
+
 #[actix::test]
 async fn a_role_without_rights_is_told_the_commands_that_let_it_start() {
     let database = TestDatabase::fresh().await;

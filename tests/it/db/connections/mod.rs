@@ -1,6 +1,7 @@
 //! The stores as operators have them: behind TLS and poolers, with limits, not yet started, hanging, or replaced.
 
 mod dead_clients;
+mod durability;
 mod hanging;
 mod ipv6;
 mod kept;

@@ -42,7 +42,8 @@ async fn views_and_grants_of_users_survive_all_migrations_since_the_first_view()
         grant select on site.top to reader, public;
         reset role"#;
     rows(&admin, built).await;
-    let described = "select relname, relowner::regrole, relacl, reloptions, obj_description(oid),
+    let described = "select relname, relowner::regrole, relacl, obj_description(oid),
+                            case when relnamespace = 'site'::regnamespace then reloptions end,
                             array(select attacl::text from pg_attribute where attrelid = oid and attacl is not null)
                      from pg_class where relnamespace = 'site'::regnamespace or relname ~ '(stats|accepts)_now$' order by 1";
     let before = rows(&admin, described).await;

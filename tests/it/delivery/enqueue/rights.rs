@@ -1,4 +1,5 @@
-//! For which tenants a role may call `enqueue()`, and that it gains nothing else from the function's rights.
+//! For which tenants a role may call `enqueue()` and read the views, and that it gains nothing else from the function's
+//! rights.
 
 use judge_relay_store::db::{migrations, privileges};
 use uuid::Uuid;
@@ -27,24 +28,88 @@ async fn outcome(database: &TestDatabase, tenant: &str) -> String {
 #[tokio::test]
 async fn a_role_is_bound_by_its_login_and_its_memberships() {
     let database = TestDatabase::fresh().await;
-    let (login, team, school, free) =
-        tokio::join!(new_role(&database), new_role(&database), new_role(&database), new_role(&database));
+    let (login, team, school) = tokio::join!(new_role(&database), new_role(&database), new_role(&database));
+    let (free, service, monitor) = tokio::join!(new_role(&database), new_role(&database), new_role(&database));
     let setup = format!(
         "grant {school} to {team}; grant {team}, {free} to {login}; grant execute on function {SIGNATURE} to {free};
-         insert into enqueue_bindings values ('{login}', 'own'), ('{school}', 'school')"
+         insert into enqueue_bindings values ('{login}', 'own'), ('{school}', 'school');
+         grant {free} to {service}, {monitor}; grant all on all tables in schema public to {service};
+         grant select on all tables in schema public to {monitor}"
     );
     database.execute(&setup).await;
     for (session, expected) in [
-        ("default".to_owned(), ["ok", "ok", "ok", "22023"]),
-        (free.clone(), ["ok", "ok", "ok", "22023"]),
-        (login.clone(), ["ok", "ok", "42501", "42501"]),
-        (format!("{login}; set role {free}"), ["ok", "ok", "42501", "42501"]),
+        ("default".to_owned(), ["ok", "ok", "ok", "ok", "22023"]),
+        (service, ["ok", "ok", "ok", "ok", "22023"]),
+        (monitor, ["ok", "42501", "42501", "42501", "42501"]),
+        (free.clone(), ["ok", "42501", "42501", "42501", "42501"]),
+        (login.clone(), ["42501", "ok", "ok", "42501", "42501"]),
+        (format!("{login}; set role {free}"), ["42501", "ok", "ok", "42501", "42501"]),
     ] {
         database.execute(&format!("set session authorization {session}")).await;
-        for (tenant, expected) in ["own", "school", "foreign", "~shadow:own"].into_iter().zip(expected) {
+        for (tenant, expected) in ["default", "own", "school", "foreign", "~shadow:own"].into_iter().zip(expected) {
             assert_eq!(outcome(&database, tenant).await, expected, "{session}: {tenant}");
         }
     }
+}
+
+/// Gives a tenant a row in every public view. The user's ID is a number only in the tenant `own`.
+async fn fill_views(database: &TestDatabase, tenant: &str) {
+    let user = if tenant == "own" { "42" } else { "ann" };
+    let rows = format!(
+        "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
+         values (md5('{tenant}')::uuid, '{tenant}', 'key', sha256(''), '{user}', 'sum', 'default');
+         insert into counter_moves
+         values (gen_random_uuid(), now(), '{{{tenant}}}', '{{{user}}}', '{{sum}}', '{{cup}}', '{{cs1}}', '{{1}}', '{{1}}', '{{1}}');
+         insert into accepted_submissions values ('{tenant}', 'sum', '{user}', now(), gen_random_uuid());
+         insert into counted_scores values ('{tenant}', 'sum', '{user}', gen_random_uuid(), now(), null, null, 1, 1);
+         insert into names (tenant, kind, id, name) values ('{tenant}', 'user', '{user}', 'Ann')"
+    );
+    database.execute(&rows).await;
+}
+
+#[tokio::test]
+async fn views_show_a_role_only_its_tenants() {
+    let database = TestDatabase::fresh().await;
+    let all = ["default", "foreign", "own"];
+    for tenant in all {
+        fill_views(&database, tenant).await;
+    }
+    let public = "select viewname from pg_views where schemaname = 'public' and viewname ~ '_now$|^display_names$'";
+    let views = database.rows(public).await;
+    assert_eq!(views.len(), 8);
+    let (bound, free) = tokio::join!(new_role(&database), new_role(&database));
+    let (service, switching) = tokio::join!(new_role(&database), new_role(&database));
+    let setup = format!(
+        "grant select on {} to {free}; grant {free} to {bound}; insert into enqueue_bindings values ('{bound}', 'own');
+         grant all on all tables in schema public to {service}; grant {bound} to {service};
+         alter role {switching} noinherit; grant {service} to {switching}; set jit = off",
+        views.join(", ")
+    );
+    database.execute(&setup).await;
+    let with_mode = "select tenant from unnest('{default, foreign, own}'::text[]) tenant
+                     where submission_mode(md5(tenant)::uuid) = 'live'";
+    for (session, expected) in [
+        ("default".to_owned(), &all[..]),
+        (service.clone(), &all),
+        (format!("{switching}; set role {service}"), &all),
+        (free.clone(), &["default"]),
+        (format!("{bound}; set role {free}"), &["own"]),
+        (bound, &["own"]),
+    ] {
+        database.execute(&format!("set session authorization {session}")).await;
+        for view in &views {
+            let tenants = database.rows(&format!("select distinct tenant from {view} order by 1")).await;
+            assert_eq!(tenants, expected, "{session}: {view}");
+        }
+        assert_eq!(database.rows(with_mode).await, expected, "{session}");
+    }
+
+    // A backend's cast would fail on another tenant's ID, and the error would quote it.
+    for query in ["display_names where id::int = 42", "best_scores_now where user_id::int = 42"] {
+        assert_eq!(database.rows(&format!("select tenant from {query}")).await, ["own"]);
+    }
+    let barriers = "select relname from pg_class where 'security_barrier=true' = any(reloptions) and relname !~ '^pg_'";
+    assert_eq!(database.rows(barriers).await.len(), views.len());
 }
 
 #[tokio::test]

@@ -118,11 +118,11 @@ async fn a_role_needs_the_grant_and_keeps_to_its_tenants() {
         include_str!("../../../../docs/guides/own-events.md").lines().find(|line| line.starts_with("grant ")).unwrap();
     for (change, expected) in [
         (format!("create role {role}"), ["42501", "42501"]),
-        (grant.replace("judge", &role), ["ok", "ok"]),
+        (grant.replace("judge", &role), ["42501", "ok"]),
         (format!("insert into enqueue_bindings values ('{role}', 'own')"), ["ok", "42501"]),
     ] {
         database.execute(&format!("reset session authorization; {change}; set session authorization {role}")).await;
-        for (tenant, expected) in ["own", "foreign"].into_iter().zip(expected) {
+        for (tenant, expected) in ["own", "default"].into_iter().zip(expected) {
             let found = outcome(&database, &format!("'o', 1, 'T', '{{}}'::jsonb, '{tenant}'")).await;
             assert!(found.starts_with(expected), "{change}, {tenant}: {found}");
         }

@@ -17,8 +17,6 @@ pub struct ServerFacts {
     pub is_read_only: bool,
     /// `fsync` is on.
     pub has_fsync: bool,
-    /// `synchronous_commit` is not off.
-    pub has_synchronous_commit: bool,
     /// How many more this role can open now, and the lowest of the limits of server, database and role. `None`: they are hidden.
     pub connections: Option<(u32, u32)>,
 }
@@ -48,8 +46,8 @@ impl Connector {
 
 async fn facts(login: &Login) -> Result<ServerFacts, ConnectError> {
     let sql = "SELECT current_setting('server_version_num')::int / 10000, current_setting('server_encoding'),
-                      current_setting('fsync')::bool, current_setting('synchronous_commit') <> 'off'";
-    let [version, encoding, fsync, synchronous_commit] = login.row(sql).await?;
+                      current_setting('fsync')::bool";
+    let [version, encoding, fsync] = login.row(sql).await?;
     let version = version.parse().unwrap_or_default();
     if version < OLDEST_VERSION {
         let text = format!("DATABASE_URL leads to PostgreSQL {version}; upgrade it to {OLDEST_VERSION} or later");
@@ -67,13 +65,7 @@ async fn facts(login: &Login) -> Result<ServerFacts, ConnectError> {
         Err(error) if error.code().is_some_and(|code| is_denied(code.code())) => None,
         Err(error) => return Err(error.into()),
     };
-    Ok(ServerFacts {
-        version,
-        is_read_only: login.is_read_only,
-        has_fsync: fsync == "t",
-        has_synchronous_commit: synchronous_commit == "t",
-        connections,
-    })
+    Ok(ServerFacts { version, is_read_only: login.is_read_only, has_fsync: fsync == "t", connections })
 }
 
 /// `first` sets an option, `second` opens a transaction, `first` reads the option. A transaction pooler gives `second` the server connection

@@ -30,6 +30,14 @@ const END_WITH_CLIENT: &str = "\
     DO $$ BEGIN SET client_connection_check_interval = 10000; \
     EXCEPTION WHEN invalid_parameter_value THEN NULL; END $$;";
 
+/// Makes commits wait for the disk, whatever the server, the role or the URL says. Statements that can afford to lose
+/// their commit turn this off for their own transaction.
+///
+/// It also sets `on` if that's already the value, so that reloading the server's configuration can't turn it off. The
+/// other values are durable too, and they're the operator's choice of how long to wait for a standby.
+const COMMIT_DURABLY: &str = "\
+    DO $$ BEGIN IF current_setting('synchronous_commit') IN ('off', 'on') THEN SET synchronous_commit = on; END IF; END $$;";
+
 /// The share of the time limit for connecting after which an unanswered first statement points to a pooler. If the login
 /// itself was slow, the whole limit ends first, and the server counts as slow.
 const FIRST_STATEMENT_SHARE: f64 = 0.9;
@@ -153,7 +161,7 @@ fn options(target: &Target, purpose: Purpose) -> String {
     format!(
         "SET statement_timeout = {limit}; SET lock_timeout = {limit}; SET idle_in_transaction_session_timeout = 10000; \
          SET default_transaction_isolation = 'read committed'; SET jit = off; SET enable_seqscan = off; \
-         SET plan_cache_mode = force_generic_plan; {END_WITH_CLIENT} {from_url}\
+         SET plan_cache_mode = force_generic_plan; {END_WITH_CLIENT} {from_url}{COMMIT_DURABLY} \
          SELECT (1000 * extract(epoch FROM current_setting('statement_timeout')::interval))::bigint"
     )
 }

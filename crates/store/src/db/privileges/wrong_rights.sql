@@ -1,7 +1,8 @@
 -- Returns (role, whether its rights are missing, commands that correct them).
 --
 -- Rights are too wide if they are PUBLIC's or come from default privileges, or if they let a role change a table or read the
--- webhooks' secrets or test data. Anybody may read the views. Members of the owner and the service's own role are left out.
+-- webhooks' secrets or test data. Anybody may read the public views, which show a role only its own tenants. Members of the
+-- owner and the service's own role are left out.
 --
 -- `relations`: our tables and views
 -- `service`: the service's role; null: the current one
@@ -26,8 +27,9 @@ relations as (
         and (c.relname <> '__diesel_schema_migrations' or to_regclass('judge_relay_migrations') is null)
 ),
 
-objects (kind, name, owner, acl, default_kind, is_view, is_secret, is_missing) as materialized (
-    select 'TABLE', format('%s.%I', (table home)::regnamespace, relname), relowner, relacl, 'r', relkind = 'v',
+objects (kind, name, owner, acl, default_kind, is_public_view, is_secret, is_missing) as materialized (
+    select 'TABLE', format('%s.%I', (table home)::regnamespace, relname), relowner, relacl, 'r',
+        relkind = 'v' and (relname ~ '_now$' or relname = 'display_names'),
         relname in ('webhook_endpoints', 'problem_file_chunks'), not has_table_privilege((table service), oid, 'select')
     from relations
     union all
@@ -63,7 +65,7 @@ wide as (
     left join defaults d
         on (d.owner, d.default_kind, d.grantee, d.privilege_type) = (o.owner, o.default_kind, a.grantee, a.privilege_type)
             and (a.grantee <> 0 or o.kind <> 'FUNCTION')
-    where not (o.is_view and a.privilege_type = 'SELECT')
+    where not (o.is_public_view and a.privilege_type = 'SELECT')
         and case
             when a.grantee = 0 then true
             when pg_has_role(a.grantee, o.owner, 'member') then false

@@ -8,6 +8,7 @@ create or replace function enqueue_accept(
 set search_path = @schema@, pg_temp set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off
 as $$
 begin
+    perform @schema@.commit_durably();
     select * into mode, is_new from @schema@.accept_submissions(
         ids => array[s.id], event_ids => array[event], tenants => array[s.tenant], keys => array[s.idempotency_key],
         body_hashes => array[s.body_hash], content_hashes => array[s.content_hash],

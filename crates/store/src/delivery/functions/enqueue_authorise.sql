@@ -1,19 +1,17 @@
--- Raises an error if `enqueue_bindings` binds the role that logged in to other tenants than the wanted one.
+-- Raises an error unless the role that logged in may write for the wanted tenant. A role is limited to the tenants that
+-- it's bound to. Without a binding, it's limited to `default`, unless it could write to the tables anyway.
 
 create or replace function enqueue_authorise(wanted text) returns void language plpgsql stable as $$
 declare
-    allowed text[];
+    access record := @schema@.login_access('insert'::text);
+    allowed constant text[] := coalesce(access.bound_tenants, '{default}');
 begin
-    -- Not pg_has_role: it takes a superuser for a member of every role.
-    with recursive own (role) as (
-        select oid from pg_roles where rolname = session_user
-        union
-        select m.roleid from pg_auth_members m join own on m.member = own.role
-    )
-    select array_agg(distinct b.tenant) into allowed from @schema@.enqueue_bindings b where b.role::oid in (select role from own);
+    if access.bound_tenants is null and access.has_privilege then
+        return;
+    end if;
     if wanted <> all (allowed) then
         raise exception using errcode = 'insufficient_privilege',
-            message = format('role %I may not submit for tenant %L; it is bound to: %s', session_user, wanted,
+            message = format('role %I may not submit for tenant %L; it is limited to: %s', session_user, wanted,
                              array_to_string(allowed, ', ')),
             hint = 'Pass one of these as tenant, or have an administrator add a row to enqueue_bindings.';
     end if;

@@ -1,12 +1,13 @@
 -- Public. For notifications that must happen once: a row appears with a user's first accept of a problem, and stays. A
 -- problem that an import marked as solved earns no balloon, then or later. A balloon from before the import stays.
 
-create or replace view balloons_now as
+create or replace view balloons_now with (security_barrier) as
 select tenant, scope_kind, scope_id, user_id, problem_id, min(accepted_at) as earned_at, bool_or(counts) as is_solved
 from accepted_submissions
 cross join lateral (
     values ('all' collate "C", ''), ('contest', contest_id), ('course', course_id)
 ) scope (scope_kind, scope_id)
 where scope_id is not null and not starts_with(tenant, '~shadow:')
+    and coalesce(tenant = any((select readable_tenants())::text[]), true)
 group by 1, 2, 3, 4, 5
 having min(accepted_at) filter (where not is_imported) = min(accepted_at);

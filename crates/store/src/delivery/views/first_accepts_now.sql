@@ -1,7 +1,7 @@
 -- Public. For each user, problem and scope, the number of accepted submissions and the first of them, by the time of
 -- submission. `earlier_unjudged` is true while an earlier submission to the problem waits for its verdict.
 
-create or replace view first_accepts_now as
+create or replace view first_accepts_now with (security_barrier) as
 select c.tenant, c.scope_kind, c.scope_id, c.user_id, c.problem_id, c.accepted_count,
        coalesce(a.submitted_at, c.first_accepted_at) as first_accepted_at,
        case when a.counts then a.submission_id end as submission_id,
@@ -13,6 +13,7 @@ from (select tenant, scope_kind, scope_id, user_id, problem_id, sum(accepted_cou
             union all
             select tenant, scope_kind, scope_id, user_id, problem_id, accepts, case when accepts > 0 then moved_at end
             from counter_moves_scoped where accepts <> 0) parts
+      where coalesce(tenant = any((select readable_tenants())::text[]), true)
       group by 1, 2, 3, 4, 5) c
 left join lateral (
     select submitted_at, submission_id, counts from accepted_submissions_scoped s

@@ -9,6 +9,7 @@ declare
     written record;
 begin
     perform @schema@.enqueue_authorise(tenant);
+    perform @schema@.commit_durably();
     written := @schema@.write_own_event(
         aggregate_type => aggregate_type, aggregate_id => aggregate_id, event_type => event_type, payload => payload,
         tenant => tenant, schema_version => schema_version, idempotency_key => idempotency_key);
