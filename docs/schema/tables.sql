@@ -190,6 +190,15 @@ CREATE TABLE enqueue_bindings (
     CONSTRAINT enqueue_bindings_pkey PRIMARY KEY (role, tenant)
 );
 
+CREATE TABLE erased_submissions (
+    submission_id uuid NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    erased_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    due_at timestamp with time zone,
+    CONSTRAINT erased_submissions_pkey PRIMARY KEY (submission_id)
+);
+CREATE INDEX erased_submissions_due ON erased_submissions USING btree (due_at) WHERE due_at IS NOT NULL;
+
 CREATE TABLE event_log (
     "position" bigint NOT NULL,
     id uuid NOT NULL,
@@ -205,6 +214,7 @@ CREATE TABLE event_log (
     CONSTRAINT event_log_pkey PRIMARY KEY ("position")
 );
 CREATE INDEX event_log_by_tenant ON event_log USING btree (tenant, "position");
+CREATE INDEX event_log_by_user ON event_log USING btree ("left"(COALESCE(payload ->> 'user_id'::text, aggregateid), 64)) WHERE aggregatetype = 'submission'::text AND type <> 'SubmissionJudging'::text;
 CREATE INDEX event_log_own ON event_log USING btree ("position") WHERE aggregatetype <> 'submission'::text;
 
 CREATE TABLE event_log_held (

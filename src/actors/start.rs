@@ -37,6 +37,7 @@ use super::upkeep::event_trimmer::EventTrimmer;
 use super::upkeep::retention_sweeper::RetentionSweeper;
 use super::upkeep::search_indexer::SearchIndexer;
 use super::upkeep::statistics_keeper::StatisticsKeeper;
+use super::upkeep::stream_eraser::StreamEraser;
 use crate::app::pools::ACTOR_THREADS;
 
 /// Starts all actors, and returns the one that the callback endpoint needs.
@@ -99,6 +100,7 @@ pub(crate) fn all(
     starter.periodic(&relay, VerificationRunner::new)?;
     let sweeper = starter.periodic(&relay, RetentionSweeper)?;
     starter.periodic(&relay, EventTrimmer)?;
+    starter.periodic(&relay, StreamEraser::new)?;
     let archive_writer = starter.periodic(&relay, ArchiveWriter)?;
     starter.periodic(&relay, Steward::factory(registry.clone()))?;
 

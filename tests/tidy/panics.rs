@@ -45,6 +45,7 @@ const COPYING: &[&str] = &[
     "retention_sweeper",
     "search_indexer",
     "statistics_keeper",
+    "stream_eraser",
 ];
 
 /// No item waits for them after a restart. Steward marks a command as executed before it executes it.

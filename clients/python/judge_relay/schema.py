@@ -547,6 +547,7 @@ class SubmissionCancelledData(TypedDict):
     change: NotRequired[str | None]
     contest_id: NotRequired[str | None]
     course_id: NotRequired[str | None]
+    erased: NotRequired[bool]
     excluded: NotRequired[bool | None]
     external_id: NotRequired[str | None]
     generation: int
@@ -565,6 +566,7 @@ class SubmissionCancelledData(TypedDict):
 class SubmissionJudgedData(TypedDict):
     contest_id: NotRequired[str | None]
     course_id: NotRequired[str | None]
+    erased: NotRequired[bool]
     excluded: bool
     external_id: NotRequired[str | None]
     generation: int
@@ -583,6 +585,7 @@ class SubmissionJudgedData(TypedDict):
 
 
 class SubmissionJudgingData(TypedDict):
+    erased: NotRequired[bool]
     external_id: NotRequired[str | None]
     generation: int
     sequence: int
@@ -595,6 +598,7 @@ SubmissionMode: TypeAlias = Literal["live", "shadow"]
 
 class SubmissionParkedData(TypedDict):
     cause: str
+    erased: NotRequired[bool]
     external_id: NotRequired[str | None]
     generation: int
     message: str

@@ -1061,6 +1061,7 @@ export interface components {
             change?: string | null;
             contest_id?: string | null;
             course_id?: string | null;
+            erased?: boolean;
             excluded?: boolean | null;
             external_id?: string | null;
             /** Format: int32 */
@@ -1084,6 +1085,7 @@ export interface components {
         SubmissionJudgedData: {
             contest_id?: string | null;
             course_id?: string | null;
+            erased?: boolean;
             excluded: boolean;
             external_id?: string | null;
             /** Format: int32 */
@@ -1109,6 +1111,7 @@ export interface components {
             verdict: string;
         };
         SubmissionJudgingData: {
+            erased?: boolean;
             external_id?: string | null;
             /** Format: int32 */
             generation: number;
@@ -1129,6 +1132,7 @@ export interface components {
         SubmissionMode: "live" | "shadow";
         SubmissionParkedData: {
             cause: string;
+            erased?: boolean;
             external_id?: string | null;
             /** Format: int32 */
             generation: number;

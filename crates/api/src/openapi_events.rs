@@ -23,6 +23,10 @@ struct SubmissionData {
     generation: i32,
     /// The event's position among the submission's events.
     sequence: i64,
+    /// True if the user has been erased and the event was blanked. In that case, `user_id` and `verdict` are empty, and
+    /// earlier verdicts, scores and measurements are null or missing.
+    #[schema(nullable = false)]
+    erased: Option<bool>,
 }
 
 /// The service has stopped trying to judge the submission until an operator redrives it.

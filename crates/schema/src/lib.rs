@@ -540,6 +540,7 @@ pub const TABLES: &[&str] = &[
     "dead_letters",
     "deployment_marks",
     "enqueue_bindings",
+    "erased_submissions",
     "event_log",
     "event_log_held",
     "event_log_queue",

@@ -4,6 +4,7 @@ mod address;
 mod connections;
 mod diagnosis;
 mod entry;
+mod erasure;
 mod error;
 mod history;
 mod memory;

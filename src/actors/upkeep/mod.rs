@@ -6,3 +6,4 @@ pub mod event_trimmer;
 pub mod retention_sweeper;
 pub mod search_indexer;
 pub mod statistics_keeper;
+pub mod stream_eraser;

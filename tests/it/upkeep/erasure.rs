@@ -9,33 +9,36 @@ use judge_relay_store::recovery::reconciliation;
 use judge_relay_store::reports::search::index;
 use judge_relay_store::upkeep::erasure::{self, Step, UserInScope};
 use judge_relay_store::upkeep::retention::{Keep, sweep};
-use serde_json::json;
+use serde_json::{Value, json};
+use tokio::task::spawn_blocking;
 use uuid::Uuid;
 
-use crate::harness::command::{json_of, run};
-use crate::harness::database::TestDatabase;
+use crate::harness::command::{json_of, run, run_on};
+use crate::harness::database::{TestDatabase, until};
 use crate::harness::seed::{TENANT, incoming, new_submission};
 use crate::harness::settled::violations;
 use crate::http::{ADMIN, api, submission};
 
 /// It is in the user's id, name, keys, sources and outputs.
-const MARK: &str = "quokka";
-const USER: UserInScope<'static> = UserInScope { tenant: TENANT, user_id: MARK, contest_id: None, course_id: None };
+pub(super) const MARK: &str = "quokka";
+pub(super) const USER: UserInScope<'static> =
+    UserInScope { tenant: TENANT, user_id: MARK, contest_id: None, course_id: None };
 const NOTHING: [&str; 0] = [];
 
-fn of_user(user: &str, course: &str) -> NewSubmission {
+pub(super) fn of_user(user: &str, course: &str) -> NewSubmission {
     let mut submission = new_submission(&format!("{user}-{}", Uuid::new_v4()));
     submission.user_id = user.to_owned();
     submission.course_id = Some(course.to_owned());
-    submission.external_id = Some(submission.idempotency_key.clone());
+    submission.external_id = Some(submission.id.to_string());
     submission.options.user_name = Some(format!("Dr {user}"));
     submission.options.submitted_at = Some(judge_relay_base::clock::now());
     submission.request = submission.request.replace("int main(){}", user);
     submission
 }
 
-/// What the replicas do: they log and publish the events, and keep running.
-const LOG_EVENTS: &str = "select append_event_log(10000, true)";
+/// What the replicas do: they log and publish the events, delete entries from Redis, and keep running.
+pub(super) const LOG_EVENTS: &str = "select append_event_log(10000, true)";
+const DELETE_ENTRIES: &str = "update erased_submissions set due_at = null";
 pub const KEEP_RUNNING: &str = "insert into instances (instance_id, hostname, version, heartbeat_at)
     values (gen_random_uuid(), 'pod', 'test', now() + interval '5 minutes')";
 
@@ -45,7 +48,7 @@ async fn replicas_work(database: &TestDatabase) {
 }
 
 /// Takes steps until the erasure waits or has finished.
-async fn advance(database: &TestDatabase, user: UserInScope<'_>) -> Step {
+pub(super) async fn advance(database: &TestDatabase, user: UserInScope<'_>) -> Step {
     loop {
         match erasure::step(&database.pool, user, "ann").await.unwrap() {
             Step::Progress { .. } => {}
@@ -54,14 +57,22 @@ async fn advance(database: &TestDatabase, user: UserInScope<'_>) -> Step {
     }
 }
 
-async fn erase(database: &TestDatabase, user: UserInScope<'_>) {
+/// Like `advance`, but goes on if only Redis is left. `erased_events` tests that part.
+async fn advance_without_redis(database: &TestDatabase, user: UserInScope<'_>) -> Step {
+    advance(database, user).await;
+    database.execute(DELETE_ENTRIES).await;
+    advance(database, user).await
+}
+
+pub(super) async fn erase(database: &TestDatabase, user: UserInScope<'_>) {
     advance(database, user).await;
     replicas_work(database).await;
-    assert_eq!(advance(database, user).await, Step::Finished);
+    assert_eq!(advance_without_redis(database, user).await, Step::Finished);
+    database.publish_the_rest().await;
 }
 
 /// Lets retention delete all finished submissions.
-async fn expire_all(database: &TestDatabase) {
+pub(super) async fn expire_all(database: &TestDatabase) {
     replicas_work(database).await;
     let age = "update submissions set updated_at = '2020-01-01';
                update outbox_events set published_at = '2020-01-01' where published_at is not null";
@@ -100,8 +111,8 @@ async fn no_table_is_forgotten() {
         scope_user_stats.user_id submission_changes.submission_ids submission_search.submission_id
         submission_search.user_id submissions.user_id user_stats.user_id";
     const WITHOUT_USER: &str = "
-        event_log_held.submission_id event_replay_items.submission_id missing_submissions.submission_id
-        rejudge_items.submission_id";
+        erased_submissions.submission_id event_log_held.submission_id event_replay_items.submission_id
+        missing_submissions.submission_id rejudge_items.submission_id";
     const KEPT_FOR_A_WEEK: &str = "recent_erasures.user_hash";
     let database = TestDatabase::fresh().await;
     let columns = "select table_name || '.' || column_name
@@ -117,7 +128,7 @@ async fn no_table_is_forgotten() {
 }
 
 #[tokio::test]
-async fn only_the_event_log_keeps_the_user() {
+async fn no_table_keeps_the_user() {
     let database = TestDatabase::fresh().await;
     database.judged(of_user(MARK, "old"), "Accepted").await;
     database.judged(of_user(MARK, "old"), "WrongAnswer").await;
@@ -151,7 +162,7 @@ async fn only_the_event_log_keeps_the_user() {
     index::step(&database.pool).await.unwrap();
 
     erase(&database, USER).await;
-    assert_eq!(tables_with_mark(&database).await, ["event_log"]);
+    assert_eq!(tables_with_mark(&database).await, NOTHING);
     assert_eq!(database.row("select count(*) from expired_submission_times").await, "0");
     assert_eq!(reconciliation::read(&database.pool).await.unwrap().committed, 2, "only the expired ones count");
 
@@ -206,7 +217,7 @@ async fn a_namesake_in_another_course_stays() {
     assert_eq!(database.rows("select name from display_names where kind = 'user'").await, ["Dr quokka"]);
 
     erase(&database, UserInScope { course_id: Some("cs2"), ..USER }).await;
-    assert_eq!(tables_with_mark(&database).await, ["event_log"]);
+    assert_eq!(tables_with_mark(&database).await, NOTHING);
 }
 
 #[tokio::test]
@@ -216,18 +227,16 @@ async fn a_late_result_is_awaited() {
     let attempt = database.accepted(submission).await;
     advance(&database, USER).await;
     replicas_work(&database).await;
-    assert_eq!(advance(&database, USER).await, Step::Waiting);
+    assert_eq!(advance_without_redis(&database, USER).await, Step::Waiting);
 
     assert_eq!(database.apply(&[incoming(&attempt, MARK.as_bytes())]).await, [Applied::Stale]);
-    assert_eq!(advance(&database, USER).await, Step::Finished);
-    assert_eq!(tables_with_mark(&database).await, ["event_log"]);
+    assert_eq!(advance_without_redis(&database, USER).await, Step::Finished);
+    assert_eq!(tables_with_mark(&database).await, NOTHING);
 }
 
 #[tokio::test]
 async fn each_duty_of_the_replicas_is_awaited() {
-    let publish = "update outbox_events set published_at = now(), stream_id = '1-1'
-                   where published_at is null and superseded_at is null";
-    let duties = [publish, LOG_EVENTS, KEEP_RUNNING];
+    let duties = [LOG_EVENTS, KEEP_RUNNING];
     for last in duties {
         let database = TestDatabase::fresh().await;
         database.judged(of_user(MARK, "cs1"), "Accepted").await;
@@ -236,9 +245,9 @@ async fn each_duty_of_the_replicas_is_awaited() {
         for duty in duties.into_iter().filter(|duty| *duty != last) {
             database.execute(duty).await;
         }
-        assert_eq!(advance(&database, USER).await, Step::Waiting, "{last}");
+        assert_eq!(advance_without_redis(&database, USER).await, Step::Waiting, "{last}");
         database.execute(last).await;
-        assert_eq!(advance(&database, USER).await, Step::Finished, "{last}");
+        assert_eq!(advance_without_redis(&database, USER).await, Step::Finished, "{last}");
     }
 }
 
@@ -253,7 +262,7 @@ async fn the_judges_retry_is_awaited() {
         for (seconds, expected) in [(too_short, Step::Waiting), (enough, Step::Finished)] {
             let run_on = format!("update instances set heartbeat_at = started_at + interval '{seconds} seconds'");
             database.execute(&run_on).await;
-            assert_eq!(advance(&database, USER).await, expected, "{seconds}");
+            assert_eq!(advance_without_redis(&database, USER).await, expected, "{seconds}");
         }
     }
 }
@@ -276,7 +285,7 @@ async fn a_rejudge_meanwhile_is_cancelled_too() {
     assert_eq!(advance(&database, USER).await, Step::Waiting);
     database.rejudge(submission).await;
     erase(&database, USER).await;
-    assert_eq!(tables_with_mark(&database).await, ["event_log"]);
+    assert_eq!(tables_with_mark(&database).await, NOTHING);
     assert_eq!(violations(&database.client).await, NOTHING);
 }
 
@@ -304,7 +313,13 @@ async fn the_command_needs_a_confirmation() {
     replicas_work(&database).await;
     let run = |options: &[&str]| json_of(&database, &[&["erase", "--json", "--user", MARK], options].concat());
     assert_eq!([run(&[]).1, run(&["--dry-run"]).1], [1, 0]);
-    let (output, exit_code) = run(&["--confirm"]);
+    let url = database.stores.database_url.clone();
+    let confirmed = spawn_blocking(move || run_on(&url, &["erase", "--json", "--user", MARK, "--confirm"]));
+    until(&database.client, "select count(*) from erased_submissions", "1").await;
+    database.execute(DELETE_ENTRIES).await;
+    let confirmed = confirmed.await.unwrap();
+    let output: Value = serde_json::from_slice(&confirmed.stdout).unwrap();
+    let exit_code = confirmed.status.code();
     assert_eq!(json!([output["deleted"], output["found"], exit_code]), json!([1, true, 0]));
     let (repeated, exit_code) = run(&["--confirm"]);
     assert_eq!(json!([repeated["finished"], repeated["found"], exit_code]), json!([true, false, 0]));

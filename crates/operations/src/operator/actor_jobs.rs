@@ -36,6 +36,7 @@ texts! {
 
     RetentionSweeper "Deletes expired data in small batches."
     EventTrimmer "Deletes the oldest events early when Redis nears its memory limit."
+    StreamEraser "Deletes the entries of erased users from the events stream."
     ArchiveWriter "Moves deleted rows from `archive_queue` into the archive's files."
     CounterKeeper "Keeps the counters of submissions and solved problems."
     StatisticsKeeper "Computes the statistics from the submissions' history."
@@ -90,6 +91,7 @@ impl ActorJob {
             | Self::StorageMonitor => Subject::Operator,
             Self::RetentionSweeper
             | Self::EventTrimmer
+            | Self::StreamEraser
             | Self::ArchiveWriter
             | Self::CounterKeeper
             | Self::StatisticsKeeper

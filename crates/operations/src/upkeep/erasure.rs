@@ -18,9 +18,9 @@ const POLL: Duration = Duration::from_millis(500);
 
 const SHARED_IDS: &str = "An ID from Moodle is a name, which several people can share. If these contests and courses \
     don't all belong to one person, erase the user in one of them at a time.";
-const WAITING: &str = "The rest can be deleted once its events are published and the judge can't resend a result. With \
-    heng-controller, that takes 80 seconds after the last verdict. If it takes several minutes, check the status: a \
-    replica must be running, and no event may be in quarantine.";
+const WAITING: &str = "The erasure is waiting until the judge can't resend a result and the user's events are deleted \
+    from Redis. With heng-controller, that takes 80 seconds after the last verdict. If it takes several minutes, check \
+    the status: a replica must be running, and no event may be in quarantine.";
 
 command! {
     /// A user to erase.

@@ -2,7 +2,7 @@
 //! one user's data at once.
 //!
 //! Tables: `sweeps`, `expired_periods`, `expired_submission_times`, `archive_switch`, `archive_queue`,
-//! `restored_events`, `recent_erasures`.
+//! `restored_events`, `recent_erasures`, `erased_submissions`.
 //!
 //! Invariants:
 //!

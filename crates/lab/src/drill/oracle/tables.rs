@@ -98,7 +98,8 @@ pub(super) const RULES: &[&str] = &[
      group by s.id having count(o) <> s.last_sequence - s.swept_sequence or min(o.aggregate_sequence) <> s.swept_sequence + 1
                           or max(o.aggregate_sequence) <> s.last_sequence",
     "select format('event %s tells of %s, which is not there', event_id, aggregate_id) from outbox_events o
-     where not exists (select 1 from submissions s where s.id = o.aggregate_id)",
+     where not exists (select 1 from submissions s where s.id = o.aggregate_id)
+       and not exists (select 1 from erased_submissions e where e.submission_id = o.aggregate_id)",
     "select format('event %s of submission %s entered its stream before event %s', later.aggregate_sequence,
                    later.aggregate_id, earlier.aggregate_sequence)
      from outbox_events earlier

@@ -1,16 +1,8 @@
 -- Deletes locked submissions that count nowhere, as if they had never been made. Attempts and requests follow by
--- cascade, and the search index by a trigger.
+-- cascade, and the search index by a trigger. erase_events.sql takes care of the outbox.
 
 with deleted as (
     delete from submissions where id = any({ids}) returning tenant, idempotency_key
-),
-
-events as (
-    delete from outbox_events where aggregate_id = any({ids}) returning event_id
-),
-
-repairs as (
-    delete from outbox_repairs where event_id = any(array(select event_id from events))
 ),
 
 results as (

@@ -4,6 +4,7 @@
 
 select
     exists (select from submissions where {is_erased})
+    or exists ({only_logged})
     or {scope_kind}::text is null and (
         exists (select from user_stats_now where {of_user})
         or exists (select from names where (tenant, kind, id) = ({tenant}, 'user', {user_id}))

@@ -1,4 +1,4 @@
--- Locks and returns the next submissions to delete. They count nowhere, their events have left, and nothing is on its
+-- Locks and returns the next submissions to delete. They count nowhere, their events are logged, and nothing is on its
 -- way that would name an unknown submission. Replicas store such a result with its output, and raise an alert.
 --
 -- `retry_seconds`: how long the judge may take to retry a result callback
@@ -12,7 +12,9 @@ where {is_erased}
         from outbox_events o
         where o.aggregate_id = s.id
             and (
+                -- An event that's only waiting for Redis doesn't count, because it can be held back for days.
                 o.published_at is null and o.superseded_at is null
+                    and (o.destination <> 'events' or o.quarantined_at is not null)
                 -- The event log reads an event from the outbox.
                 or o.event_id in (select unnest(outbox_ids) from event_log_queue)
                 or o.event_id in (select event_id from event_log_held)

@@ -1,8 +1,10 @@
-//! Erases a user in small steps: cancel, exclude, delete the submissions, and delete what outlives them.
+//! Erases a user in small steps: cancel, exclude, delete the submissions and blank their events, and delete what
+//! outlives them.
 //!
 //! Nothing records the progress. Each step finds the next work in the tables, so an erasure continues after a crash,
 //! and also undoes what a rejudge starts meanwhile.
 
+pub mod events;
 pub mod other_users;
 pub mod recent;
 
@@ -131,6 +133,7 @@ pub async fn is_stored(pool: &Pool, user: UserInScope<'_>) -> StoreResult<bool> 
     let (scope_kind, scope_id) = user.scope().unzip();
     let statement = sql_file!(
         "is_stored.sql",
+        only_logged = events::of_missing_submissions(user),
         is_erased = user.is_erased(),
         of_user = user.of_user(),
         in_scope = user.in_scope(),
@@ -154,7 +157,7 @@ pub async fn is_stored(pool: &Pool, user: UserInScope<'_>) -> StoreResult<bool> 
 pub enum Step {
     /// The next step can follow at once. The number counts submissions, shadows and runs.
     Progress { deleted: usize },
-    /// The remaining submissions wait for their events to be published, or for the judge.
+    /// The remaining submissions wait for their events to be logged or for the judge, or Redis still has their entries.
     Waiting,
     /// Nothing is left.
     Finished,
@@ -241,6 +244,7 @@ async fn delete_next(
     );
     let ids: Vec<Uuid> = lock.load(connection).await?;
     if !ids.is_empty() {
+        events::erase(connection, user, &ids).await?;
         let is_hidden = HiddenTenant::Shadows.matches_column("d.tenant");
         sql_file!("delete_submissions.sql", ids = &ids, owner = owner_unless_run("d.tenant"), is_hidden)
             .execute(connection)
@@ -249,6 +253,15 @@ async fn delete_next(
         return Ok(Step::Progress { deleted: ids.len() });
     }
     if has_submissions(connection, user).await? {
+        return Ok(Step::Waiting);
+    }
+    let only_logged: Vec<Uuid> = events::of_missing_submissions(user).load(connection).await?;
+    if !only_logged.is_empty() {
+        events::erase(connection, user, &only_logged).await?;
+        record(connection, user, by, "events", i64::try_from(only_logged.len()).unwrap_or(i64::MAX)).await?;
+        return Ok(Step::Progress { deleted: 0 });
+    }
+    if events::are_in_redis(connection, user.tenant).await? {
         return Ok(Step::Waiting);
     }
     delete_leftovers(connection, user, by).await

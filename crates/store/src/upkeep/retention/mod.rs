@@ -77,6 +77,11 @@ const KINDS: &[Kind] = &[
         },
     },
     Kind {
+        table: "erased_submissions",
+        days: |_| 7,
+        sql: |days, limit| sql_file!("expire_erased_submissions.sql", days, limit),
+    },
+    Kind {
         table: "journey_statistics",
         days: |_| 1,
         sql: |days, limit| sql_file!("expire_journey_statistics.sql", days, limit),

@@ -1,0 +1,1 @@
+drop index event_log_by_user;
