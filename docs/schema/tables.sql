@@ -1028,16 +1028,19 @@ CREATE TABLE webhook_deliveries (
     successes_seen bigint,
     history jsonb NOT NULL DEFAULT '[]'::jsonb,
     is_low_priority boolean NOT NULL DEFAULT false,
+    parked_until timestamp with time zone,
     CONSTRAINT webhook_deliveries_pkey PRIMARY KEY (endpoint_id, "position"),
     CONSTRAINT webhook_deliveries_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES webhook_endpoints(id),
     CONSTRAINT webhook_deliveries_check CHECK (due_at IS NULL OR state = 'pending'::text),
-    CONSTRAINT webhook_deliveries_state_check CHECK (state = ANY (ARRAY['pending'::text, 'delivered'::text, 'parked'::text]))
+    CONSTRAINT webhook_deliveries_state_check CHECK (state = ANY (ARRAY['pending'::text, 'delivered'::text, 'parked'::text, 'discarded'::text]))
 ) WITH (autovacuum_vacuum_scale_factor=0.02);
 CREATE INDEX webhook_deliveries_aggregate ON webhook_deliveries USING btree (aggregate_id, endpoint_id, aggregate_type, state, "position");
+CREATE INDEX webhook_deliveries_closed ON webhook_deliveries USING btree (endpoint_id, "position") WHERE state = ANY (ARRAY['delivered'::text, 'discarded'::text]);
 CREATE INDEX webhook_deliveries_event ON webhook_deliveries USING btree (event_id);
 CREATE INDEX webhook_deliveries_heads ON webhook_deliveries USING btree (endpoint_id, "position") WHERE due_at IS NOT NULL;
 CREATE INDEX webhook_deliveries_next ON webhook_deliveries USING btree (endpoint_id, is_low_priority, "position") WHERE due_at IS NOT NULL;
 CREATE INDEX webhook_deliveries_open ON webhook_deliveries USING btree (endpoint_id, state, "position") WHERE state <> 'delivered'::text;
+CREATE INDEX webhook_deliveries_parked ON webhook_deliveries USING btree (endpoint_id, parked_until) WHERE parked_until IS NOT NULL;
 
 CREATE TABLE webhook_endpoints (
     id uuid NOT NULL,
@@ -1062,7 +1065,7 @@ CREATE TABLE webhook_endpoints (
     pace jsonb NOT NULL DEFAULT '{}'::jsonb,
     CONSTRAINT webhook_endpoints_pkey PRIMARY KEY (id),
     CONSTRAINT webhook_endpoints_concurrency_max_check CHECK (concurrency_max >= 1),
-    CONSTRAINT webhook_endpoints_disabled_reason_check CHECK (disabled_reason = ANY (ARRAY['manual'::text, 'gone'::text, 'failing'::text]))
+    CONSTRAINT webhook_endpoints_disabled_reason_check CHECK (disabled_reason = ANY (ARRAY['manual'::text, 'gone'::text]))
 ) WITH (fillfactor=20);
 CREATE UNIQUE INDEX webhook_endpoints_name ON webhook_endpoints USING btree (tenant, name) WHERE deleted_at IS NULL;
 

@@ -59,6 +59,7 @@ class Schemas(unittest.TestCase):
         hook = {"name": "schemas", "url": os.environ["RELAY"] + "/healthz", "event_types": ["Unused"]}
         self.call("post", "/v1/admin/webhooks", hook)
         self.call("post", "/v1/admin/webhooks/{name}:repeat", {"selection": {"state": "parked"}}, name="schemas")
+        self.call("post", "/v1/admin/webhooks/{name}:discard", {"selection": {"state": "parked"}}, name="schemas")
         judged = HTTP.get("/v1/submissions?state=judged").json()["items"][-1]["id"]
         for dry_run in (True, False):
             common = {"selection": {"ids": [judged]}, "dry_run": dry_run}

@@ -8,32 +8,30 @@ use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::webhook::delivery::{
     DeliveryDecision, DeliveryOutcome, DeliveryRules, EndpointHealth, HeadSelection, RequestStart, Tries,
 };
-use stateright::{Checker, Model, Property};
+use stateright::{Checker, HasDiscoveries, Model, Property};
 
 /// The aggregate of each event, in the order of the log.
 const AGGREGATES: [char; 4] = ['a', 'a', 'b', 'c'];
 const NOW: DateTime<Utc> = DateTime::UNIX_EPOCH;
-const RULES: DeliveryRules = DeliveryRules {
-    concurrency: 2,
-    attempts_max: 3,
-    backoff: Backoff { base: Duration::ZERO, max: Duration::ZERO },
-    disable_after: Duration::from_secs(1),
-};
+const RULES: DeliveryRules =
+    DeliveryRules { concurrency: 2, attempts_max: 3, backoff: Backoff { base: Duration::ZERO, max: Duration::ZERO } };
 
 const ORDER: &str = "an event is applied after the earlier ones of its aggregate, unless they are parked";
 const NO_LOSS: &str = "a delivered event was applied";
 const OUTAGE_IS_FREE: &str = "no attempt is used before the first success, or while the endpoint is down";
-const PROGRESS: &str = "without more faults, everything ends that does not wait for a rejected event";
+const COMPLETION: &str = "once the receiver is fixed, every event is delivered";
+const PROGRESS: &str = "without more faults, everything is delivered that does not wait for a rejected event";
 
 /// A mechanism that is removed to show that the model needs it.
 #[derive(Clone, Copy, PartialEq)]
 enum Without {
     HeadsOnly,
     ProbesOfOthers,
+    ParkedRetries,
 }
 
 struct Webhooks {
-    /// The event that the receiver always rejects.
+    /// The event that the receiver rejects until it's fixed.
     rejected: Option<usize>,
     without: Option<Without>,
 }
@@ -62,6 +60,7 @@ struct State {
     health: EndpointHealth,
     outage: Option<DeliveryOutcome>,
     is_disabled: bool,
+    is_fixed: bool,
     faults: u8,
     was_charged_in_outage: bool,
 }
@@ -88,7 +87,15 @@ impl Webhooks {
     fn next_head(&self, state: &State) -> Option<usize> {
         let events = &state.events;
         let is_head = |n| self.without == Some(Without::HeadsOnly) || earlier(n).all(|n| !events[n].is_pending());
-        let heads = (0..events.len()).filter(|n| events[*n].is_pending() && events[*n].lease.is_none() && is_head(*n));
+        let is_free = |n: usize| {
+            (0..events.len()).all(|other| {
+                events[other].lease.is_none()
+                    || (other != n && (AGGREGATES[other] != AGGREGATES[n] || self.without == Some(Without::HeadsOnly)))
+            })
+        };
+        let heads = (0..events.len()).filter(|n| events[*n].is_pending() && is_free(*n) && is_head(*n));
+        let retries_parked = state.health.probe_at.is_none() && self.without != Some(Without::ParkedRetries);
+        let parked = (0..events.len()).find(|n| retries_parked && events[*n].is_parked && is_free(*n));
         let oldest = heads.clone().next();
         match state.health.select(&RULES, events.iter().filter(|event| event.lease.is_some()).count(), NOW) {
             _ if state.is_disabled => None,
@@ -97,12 +104,14 @@ impl Webhooks {
                 let requests = |n: &usize| events[*n].tries.requests;
                 heads.rev().min_by_key(requests).filter(|n| !untried_only || requests(n) == 0).or(oldest)
             }
-            _ => oldest,
+            _ => oldest.or(parked),
         }
     }
 
     fn receive(&self, state: &mut State, n: usize) -> DeliveryOutcome {
-        let failure = state.outage.or((self.rejected == Some(n)).then_some(DeliveryOutcome::Answered(500, None)));
+        let failure = state
+            .outage
+            .or((self.rejected == Some(n) && !state.is_fixed).then_some(DeliveryOutcome::Answered(500, None)));
         state.events[n].is_applied |= failure.is_none();
         failure.unwrap_or(DeliveryOutcome::Answered(200, None))
     }
@@ -124,10 +133,17 @@ impl Webhooks {
                 let (used, is_outage) =
                     (event.tries.attempts_used, state.health.probe_at.is_some() || state.health.successes == 0);
                 event.lease = None;
-                match state.health.record(&RULES, &mut event.tries, start, outcome, NOW, 0.0) {
-                    DeliveryDecision::Delivered => (event.is_delivered, event.tries) = (true, Tries::default()),
-                    DeliveryDecision::Park => event.is_parked = true,
-                    DeliveryDecision::Disable(_) => state.is_disabled = true,
+                let decision = if event.is_parked {
+                    state.health.record_parked(&mut event.tries, outcome, NOW, 0.0)
+                } else {
+                    state.health.record(&RULES, &mut event.tries, start, outcome, NOW, 0.0)
+                };
+                match decision {
+                    DeliveryDecision::Delivered => {
+                        (event.is_delivered, event.is_parked, event.tries) = (true, false, Tries::default());
+                    }
+                    DeliveryDecision::Park(_) => event.is_parked = true,
+                    DeliveryDecision::Disable => state.is_disabled = true,
                     DeliveryDecision::Retry(_) => {}
                 }
                 state.was_charged_in_outage |= is_outage && event.tries.attempts_used > used;
@@ -145,15 +161,15 @@ impl Webhooks {
         Some(())
     }
 
-    fn finishes(&self, state: &State) -> bool {
-        let mut state = state.clone();
-        let may_wait = |n| earlier(n).chain([n]).any(|n| self.rejected == Some(n));
+    fn finishes(&self, state: &State, is_fixed: bool) -> bool {
+        let mut state = State { is_fixed, ..state.clone() };
+        let may_wait = |n| !is_fixed && earlier(n).chain([n]).any(|n| self.rejected == Some(n));
         (0..50).any(|_| {
             let requests = (0..AGGREGATES.len()).flat_map(|n| [Action::Arrive(n), Action::Record(n)]);
             for action in [Action::Repair, Action::Lease, Action::Lease].into_iter().chain(requests) {
                 self.apply(&mut state, action);
             }
-            state.events.iter().enumerate().all(|(n, event)| !event.is_pending() || may_wait(n))
+            state.events.iter().enumerate().all(|(n, event)| event.is_delivered || may_wait(n))
         })
     }
 }
@@ -204,7 +220,8 @@ impl Model for Webhooks {
                 state.events.iter().all(|one| one.is_applied || !one.is_delivered)
             }),
             Property::<Self>::always(OUTAGE_IS_FREE, |_, state| !state.was_charged_in_outage),
-            Property::<Self>::always(PROGRESS, Webhooks::finishes),
+            Property::<Self>::always(PROGRESS, |model, state| model.finishes(state, false)),
+            Property::<Self>::always(COMPLETION, |model, state| model.finishes(state, true)),
             Property::<Self>::sometimes("the second event of an aggregate is delivered", |_, state| {
                 state.events[1].is_delivered
             }),
@@ -219,6 +236,12 @@ fn webhooks_arrive_in_order_whatever_fails() {
         println!("webhooks, rejected event {rejected:?}: {} states", checker.unique_state_count());
         checker.assert_properties();
     }
+}
+
+#[test]
+fn webhooks_need_retries_of_parked_events_for_completion() {
+    let checker = Webhooks { rejected: Some(0), without: Some(Without::ParkedRetries) }.checker();
+    checker.finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join().assert_any_discovery(COMPLETION);
 }
 
 #[test]

@@ -139,6 +139,7 @@ routes! {
     admin::webhooks => send_test,
     admin::webhooks => rotate,
     admin::webhooks => repeat,
+    admin::webhooks => discard,
     admin::webhooks => list_deliveries,
     admin::webhooks => read,
     admin::webhooks => update,

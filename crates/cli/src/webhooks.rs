@@ -16,7 +16,7 @@ use judge_relay_protocol::webhook::parse_name;
 use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MAX};
 use judge_relay_store::events::webhooks::WebhookAttempt;
 use judge_relay_store::events::webhooks::deliveries::{
-    DeliveryFilter, RepeatedDeliveries, STATES, SubmissionWebhook, WebhookDelivery,
+    DeliveryChange, DeliveryFilter, RepeatedDeliveries, STATES, SubmissionWebhook, WebhookDelivery,
 };
 use judge_relay_store::events::webhooks::endpoints::{self, WebhookEndpoint, WebhookSettings};
 use uuid::Uuid;
@@ -52,14 +52,25 @@ enum Verb {
     /// Change an endpoint's settings.
     Set(Settings),
     /// Delete an endpoint and its deliveries.
-    Delete(Name),
+    Delete {
+        #[command(flatten)]
+        endpoint: Name,
+        /// Show what would be deleted, without deleting it.
+        #[arg(long)]
+        dry_run: bool,
+        /// Confirm that you want to delete the endpoint. This can't be undone. Without this option, the command shows a
+        /// preview and fails.
+        #[arg(long, conflicts_with = "dry_run")]
+        confirm: bool,
+    },
     /// Resume sending, starting with the oldest pending delivery.
     ///
-    /// The endpoint doesn't wait for its next scheduled retry.
+    /// Pending and parked deliveries don't wait for their next scheduled retry.
     Enable(Name),
     /// Stop sending to an endpoint.
     ///
-    /// Its events wait until you enable it again or retention deletes them.
+    /// Its events wait until you enable it again, but they expire when they're older than
+    /// JUDGE_RELAY_KEEP_EVENTS_DAYS.
     Disable(Name),
     /// Add a new secret and print it.
     ///
@@ -95,6 +106,20 @@ enum Verb {
         /// Count the matching deliveries, up to 100,000, without resending them.
         #[arg(long)]
         dry_run: bool,
+    },
+    /// Stop sending pending or parked deliveries.
+    ///
+    /// You must specify at least one condition. You can still resend a discarded delivery until its event is older than
+    /// JUDGE_RELAY_KEEP_EVENTS_DAYS.
+    Discard {
+        #[command(flatten)]
+        selection: Selection,
+        /// Count the matching deliveries, up to 100,000, without discarding them.
+        #[arg(long)]
+        dry_run: bool,
+        /// Confirm that you want to discard the deliveries. Without this option, the command shows a preview and fails.
+        #[arg(long, conflicts_with = "dry_run")]
+        confirm: bool,
     },
 }
 
@@ -169,6 +194,11 @@ impl Selection {
         let Selection { position, event: event_id, from, to, .. } = *self;
         DeliveryFilter { position, event_id, search, aggregate_id, state, from, to }
     }
+
+    /// A selection that names one event or delivery has to find it.
+    fn is_met_by(&self, total: &RepeatedDeliveries) -> bool {
+        total.count > 0 || (self.event.is_none() && self.position.is_none())
+    }
 }
 
 /// Runs the subcommand.
@@ -192,8 +222,12 @@ async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
         Verb::Set(given) => {
             show(&webhooks::update(session, &policy()?, &given.endpoint.name, given.settings().into()).await?)
         }
-        Verb::Delete(Name { name }) => {
+        Verb::Delete { endpoint: Name { name }, confirm: true, .. } => {
             CommandOutput::of(&webhooks::delete(session, name).await?, format!("Deleted {name}."), true)
+        }
+        Verb::Delete { endpoint: Name { name }, dry_run, .. } => {
+            let endpoint = webhooks::find(session, name).await?;
+            CommandOutput::of(&endpoint, deletion_preview(&endpoint), *dry_run)
         }
         Verb::Enable(Name { name }) => show(&webhooks::enable(session, name).await?),
         Verb::Disable(Name { name }) => show(&webhooks::disable(session, name).await?),
@@ -208,6 +242,18 @@ async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
             list_deliveries(&webhooks::deliveries(session, name, &filter, *before, *limit, events.details_bytes).await?)
         }
         Verb::Repeat { selection, dry_run } => repeat(session, selection, *dry_run).await?,
+        Verb::Discard { selection, confirm: true, .. } => {
+            let total = change_all(session, DeliveryChange::Discard, selection, false).await?;
+            CommandOutput::of(&total, format!("Discarded deliveries: {}", total.count), selection.is_met_by(&total))
+        }
+        Verb::Discard { selection, dry_run, .. } => {
+            let total = change_all(session, DeliveryChange::Discard, selection, true).await?;
+            let text = format!(
+                "Deliveries to be discarded: {}\n\nNothing was discarded. To discard them, use --confirm.",
+                total.count
+            );
+            CommandOutput::of(&total, text, *dry_run && selection.is_met_by(&total))
+        }
     })
 }
 
@@ -228,15 +274,34 @@ async fn test(session: Session<'_>, name: &str) -> Outcome<CommandOutput> {
     super::waiting::until(poll).await
 }
 
+fn deletion_preview(WebhookEndpoint { name, url, pending, parked, .. }: &WebhookEndpoint) -> String {
+    format!(
+        "To be deleted: the endpoint {name} at {}, with its secrets and deliveries.\n\
+         Events that it would never receive: {pending} pending, {parked} parked.\n\n\
+         Nothing was deleted. To delete the endpoint, use --confirm.",
+        visible::line(url)
+    )
+}
+
 async fn repeat(session: Session<'_>, selection: &Selection, dry_run: bool) -> Outcome<CommandOutput> {
+    let total = change_all(session, DeliveryChange::Repeat, selection, dry_run).await?;
+    let text = format!("Deliveries that {} be sent again: {}", if dry_run { "would" } else { "will" }, total.count);
+    Ok(CommandOutput::of(&total, text, selection.is_met_by(&total)))
+}
+
+async fn change_all(
+    session: Session<'_>,
+    change: DeliveryChange,
+    selection: &Selection,
+    dry_run: bool,
+) -> Outcome<RepeatedDeliveries> {
     let mut total = RepeatedDeliveries { count: 0, next: Some(0) };
     while total.next.is_some() {
         let command = WebhookRepeat { selection: selection.filter(), dry_run: Some(dry_run), after: total.next };
-        let batch = webhooks::repeat(session, &selection.endpoint.name, command.into()).await?;
+        let batch = webhooks::change_deliveries(session, &selection.endpoint.name, change, command.into()).await?;
         total = RepeatedDeliveries { count: total.count + batch.count, next: batch.next };
     }
-    let text = format!("Deliveries that {} be sent again: {}", if dry_run { "would" } else { "will" }, total.count);
-    Ok(CommandOutput::of(&total, text, total.count > 0 || (selection.event.is_none() && selection.position.is_none())))
+    Ok(total)
 }
 
 fn describe(attempt: &WebhookAttempt) -> String {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay_protocol::webhook::address::AddressPolicy;
+use judge_relay_protocol::webhook::address::{AddressPolicy, ByTenant};
 
 use super::read::Reader;
 
@@ -24,7 +24,7 @@ pub struct AccessConfig {
     /// Hosts that sign-in accepts in `Origin`, beside the one in `Host`.
     pub dashboard_hosts: Vec<String>,
     /// Where tenants may have webhooks sent.
-    pub webhook_addresses: AddressPolicy,
+    pub webhook_addresses: ByTenant<AddressPolicy>,
 }
 
 impl Default for AccessConfig {

@@ -317,8 +317,8 @@ const WEBHOOKS: &[Variable] = &[
     optional(
         "JUDGE_RELAY_WEBHOOK_ALLOW",
         "",
-        "The addresses, ranges or groups that webhooks are allowed to reach, separated by commas, such as \
-         loopback,10.1.0.0/16.",
+        "The addresses, ranges or groups that every tenant's webhooks are allowed to reach, separated by commas, such \
+         as loopback,10.1.0.0/16. By default, only the `default` tenant can reach `private` addresses.",
     ),
     optional(
         "JUDGE_RELAY_WEBHOOK_DENY",
@@ -347,11 +347,10 @@ const WEBHOOKS: &[Variable] = &[
         "1000",
         "The maximum delay before a webhook's first retry. It doubles with each retry after that.",
     ),
-    optional("JUDGE_RELAY_WEBHOOK_RETRY_MAX_MS", "300000", "The maximum delay before any webhook retry."),
     optional(
-        "JUDGE_RELAY_WEBHOOK_DISABLE_AFTER_MS",
-        "432000000",
-        "Disable an endpoint if it hasn't accepted anything for this long.",
+        "JUDGE_RELAY_WEBHOOK_RETRY_MAX_MS",
+        "300000",
+        "The maximum delay before retrying a webhook that isn't parked.",
     ),
 ];
 
@@ -399,7 +398,8 @@ const RETENTION: &[Variable] = &[
     optional(
         "JUDGE_RELAY_KEEP_EVENTS_DAYS",
         "14",
-        "How many days to keep events in the event log, whether or not they've been read. Use 0 to keep them forever.",
+        "How many days to keep events in the event log, whether or not they've been read. Use 0 to keep them forever. \
+         An event that an enabled webhook endpoint hasn't accepted yet is kept for that endpoint.",
     ),
     optional(keep::HISTORY, "90", "How many days to keep a finished submission's history. Use 0 to keep it forever."),
     optional(

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use judge_relay_protocol::retry::Backoff;
-use judge_relay_protocol::webhook::address::{AddressPolicy, parse_ranges};
+use judge_relay_protocol::webhook::address::{AddressPolicy, ByTenant, parse_ranges};
 use judge_relay_protocol::webhook::delivery::DeliveryRules;
 
 use super::read::{Environment, Reader};
@@ -32,20 +32,19 @@ pub(super) fn read(reader: &mut Reader<'_>) -> WebhookConfig {
             base: reader.duration("JUDGE_RELAY_WEBHOOK_RETRY_BASE_MS", 10, 3_600_000),
             max: reader.duration("JUDGE_RELAY_WEBHOOK_RETRY_MAX_MS", 10, 86_400_000),
         },
-        disable_after: reader.duration("JUDGE_RELAY_WEBHOOK_DISABLE_AFTER_MS", 1_000, 365 * 86_400_000),
     };
     WebhookConfig { timeout: reader.duration("JUDGE_RELAY_WEBHOOK_TIMEOUT_MS", 100, 600_000), ca_file, rules }
 }
 
-pub(super) fn read_addresses(reader: &mut Reader<'_>) -> AddressPolicy {
+pub(super) fn read_addresses(reader: &mut Reader<'_>) -> ByTenant<AddressPolicy> {
     let [allow, deny] = ["JUDGE_RELAY_WEBHOOK_ALLOW", "JUDGE_RELAY_WEBHOOK_DENY"].map(|name| {
         parse_ranges(&reader.text(name)).inspect_err(|rule| reader.problem(name, rule)).unwrap_or_default()
     });
-    AddressPolicy::new(&allow, &deny)
+    AddressPolicy::by_tenant(&allow, &deny)
 }
 
 /// The address policy alone, for the command line.
-pub fn webhook_addresses(environment: &dyn Environment) -> Result<AddressPolicy, String> {
+pub fn webhook_addresses(environment: &dyn Environment) -> Result<ByTenant<AddressPolicy>, String> {
     let mut reader = Reader::new(environment);
     let policy = read_addresses(&mut reader);
     reader.problems().pop().map_or(Ok(policy), Err)

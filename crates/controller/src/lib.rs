@@ -24,6 +24,7 @@ use judge_relay_protocol::flow::deferral::{MISSING_HEADER, Missing};
 use judge_relay_protocol::heng::request::with_callback_urls;
 use judge_relay_protocol::heng::signing::{Credentials, Unsigned};
 use judge_relay_protocol::judger_status::{JudgerStatus, PollQuery, START_ID_HEADER};
+use judge_relay_protocol::webhook::address::is_trusted;
 use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use tokio::time::Instant;
 use url::form_urlencoded;
@@ -179,7 +180,9 @@ impl Controller {
     }
 
     fn heng_target(&self, origin: &Origin) -> String {
-        if !self.features.borrow().as_ref().is_some_and(|features| features.has(Feature::Jobs)) {
+        let is_judger = self.features.borrow().as_ref().map(|features| features.has(Feature::Jobs));
+        // A judge that hasn't responded yet may be our judger, which trusts the URLs of a job without a tenant.
+        if !is_judger.unwrap_or_else(|| !is_trusted(&origin.tenant)) {
             return JUDGES.to_owned();
         }
         let query = form_urlencoded::Serializer::new(String::new())

@@ -54,8 +54,8 @@ pub struct Options {
     /// The testlib.h file to use for programs that have the `testlib` option.
     #[arg(long, env = "JUDGER_TESTLIB", value_name = "FILE")]
     pub testlib: Option<PathBuf>,
-    /// The addresses, ranges or groups that the judger is allowed to download from, separated by commas, such as
-    /// loopback,10.1.0.0/16.
+    /// The addresses, ranges or groups that the judger is allowed to download from for every tenant, separated by
+    /// commas, such as loopback,10.1.0.0/16. By default, only the `default` tenant can use `private` addresses.
     #[arg(long, env = "JUDGER_DOWNLOAD_ALLOW", value_name = "RANGES")]
     pub download_allow: Option<String>,
     /// The addresses, ranges or groups that the judger must not download from, such as `private`.

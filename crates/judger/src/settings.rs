@@ -8,7 +8,7 @@ use std::{fs, thread};
 use actix::ArbiterHandle;
 use anyhow::{Context, anyhow, bail, ensure};
 use judge_relay_http_client::{HttpClient, balanced_client, http_client, resolve, trusted_client_within};
-use judge_relay_protocol::webhook::address::{AddressPolicy, parse_ranges};
+use judge_relay_protocol::webhook::address::{AddressPolicy, ByTenant, parse_ranges};
 use url::Url;
 
 use crate::Options;
@@ -34,7 +34,7 @@ pub struct Settings {
     pub local_warning: Option<&'static str>,
     pub languages: Languages,
     /// For downloads, whose URLs may come from anybody.
-    pub guarded_client: HttpClient,
+    pub guarded_clients: ByTenant<HttpClient>,
     /// For the service, which may be on this machine.
     pub client: HttpClient,
     /// For requests to the service that have failed before. It also waits for a host that is silent for a while.
@@ -57,13 +57,14 @@ impl Settings {
         let ranges = |flag: &str, list: &Option<String>| {
             parse_ranges(list.as_deref().unwrap_or_default()).map_err(|rule| anyhow!("{flag} {rule}"))
         };
-        let download_policy = AddressPolicy::new(
+        let download_policies = AddressPolicy::by_tenant(
             &ranges("--download-allow", &options.download_allow)?,
             &ranges("--download-deny", &options.download_deny)?,
         );
         let tls = Arc::new(judge_relay_base::tls::client_config(options.ca_file.as_deref()).context("--ca-file")?);
         let nearby = parse_ranges("loopback,link-local,0.0.0.0").map_err(anyhow::Error::msg)?;
-        let guarded_client = http_client(download_policy, CONNECT_LIMIT, Arc::clone(&tls), resolve);
+        let guarded_clients =
+            download_policies.map(|policy| http_client(policy, CONNECT_LIMIT, Arc::clone(&tls), resolve));
         let service_client = |silence_limit| {
             balanced_client(AddressPolicy::new(&nearby, &[]), CONNECT_LIMIT, silence_limit, Arc::clone(&tls))
         };
@@ -90,7 +91,7 @@ impl Settings {
             sources,
             local_warning,
             languages,
-            guarded_client,
+            guarded_clients,
             client,
             patient_client,
             folder,

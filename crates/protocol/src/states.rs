@@ -89,7 +89,20 @@ named_enum! {
     pub enum DeliveryState {
         Pending = "pending",
         Delivered = "delivered",
+        /// It's retried about once an hour, and the later events of its aggregate don't wait for it.
         Parked = "parked",
+        /// An administrator gave up on it.
+        Discarded = "discarded",
+    }
+}
+
+impl DeliveryState {
+    /// The states in which the service keeps sending the event.
+    pub const OPEN: [DeliveryState; 2] = [DeliveryState::Pending, DeliveryState::Parked];
+
+    /// Whether it's one of [`DeliveryState::OPEN`].
+    pub fn is_open(self) -> bool {
+        DeliveryState::OPEN.contains(&self)
     }
 }
 

@@ -491,6 +491,7 @@ diesel::table! {
         successes_seen -> Nullable<Int8>,
         history -> Jsonb,
         is_low_priority -> Bool,
+        parked_until -> Nullable<Timestamptz>,
     }
 }
 

@@ -77,7 +77,7 @@ pub async fn sweep(engine: &Engine) -> anyhow::Result<usize> {
     feed::forget_unused(&engine.pool).await?;
     let expired = event_log::expired(&engine.pool, engine.config.events.keep_days, SWEEP_BATCH).await?;
     let Some(positions) = expired else { return Ok(0) };
-    let deleted = event_log::delete_through(&engine.pool, *positions.end()).await?;
+    let deleted = event_log::expire_through(&engine.pool, *positions.end()).await?;
     METRICS.rows_swept_total.with_label_values(&["event_log"]).inc_by(deleted as u64);
     Ok(deleted)
 }

@@ -198,8 +198,8 @@ async fn retention_expires_only_cursors_that_have_not_passed_the_deleted_events(
     assert_eq!((first.events.len(), first.next.position), (1, 3), "the cursor passes other tenants' events");
     assert_eq!(event_log::expired(&database.pool, 0, 10).await.unwrap(), None);
     assert_eq!(event_log::expired(&database.pool, 1, 2).await.unwrap(), Some(1..=2));
-    assert_eq!(event_log::delete_through(&database.pool, 3).await.unwrap(), 3);
-    assert_eq!(event_log::delete_through(&database.pool, 2).await.unwrap(), 0);
+    assert_eq!(event_log::expire_through(&database.pool, 3).await.unwrap(), 3);
+    assert_eq!(event_log::expire_through(&database.pool, 2).await.unwrap(), 0);
 
     database.execute(&event(TENANT, 1, 3)).await;
     assert_eq!(page(&database, After::Cursor(first.next)).await.unwrap().events[0].position, 4);

@@ -289,7 +289,7 @@ impl Route {
             "lanes/{name}" => json!({"weight": 2}),
             "webhooks" => json!({"name": Uuid::new_v4(), "url": "https://judge.example/"}),
             "webhooks/{name}" if self.method == "PATCH" => json!({"details": true}),
-            "webhooks/{name}:repeat" => json!({"selection": {"state": "parked"}}),
+            "webhooks/{name}:repeat" | "webhooks/{name}:discard" => json!({"selection": {"state": "parked"}}),
             "actors/{name}:crash" => json!({"how": "stop"}),
             "tokens" => json!({"name": Uuid::new_v4(), "tenant": caller.tenant, "role": "client"}),
             "tokens/{name}" if self.method == "PATCH" => json!({"expires_at": "2099-01-01T00:00:00Z"}),

@@ -92,6 +92,7 @@ const ADDRESSES: &[(&str, &str, Role, &str)] = &[
     ("POST", "/v1/admin/webhooks/{name}:test", Role::Admin, "webhooks test"),
     ("POST", "/v1/admin/webhooks/{name}:rotate", Role::Admin, "webhooks rotate"),
     ("POST", "/v1/admin/webhooks/{name}:repeat", Role::Admin, "webhooks repeat"),
+    ("POST", "/v1/admin/webhooks/{name}:discard", Role::Admin, "webhooks discard"),
     ("GET", "/v1/admin/webhooks/{name}/deliveries", Role::Admin, "webhooks deliveries"),
     ("GET", "/v1/admin/webhooks/{name}", Role::Admin, "webhooks show"),
     ("PATCH", "/v1/admin/webhooks/{name}", Role::Admin, "webhooks set"),

@@ -36,6 +36,7 @@ async fn an_empty_condition_is_refused() {
         "quarantine list --problem",
         "webhooks deliveries hook --aggregate",
         "webhooks repeat hook --aggregate",
+        "webhooks discard hook --aggregate",
     ] {
         let output = run(&database, &command.split(' ').chain([""]).collect::<Vec<_>>());
         let message = String::from_utf8_lossy(&output.stderr);

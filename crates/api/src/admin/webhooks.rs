@@ -3,7 +3,9 @@
 use actix_web::{HttpResponse, web};
 use chrono::{DateTime, Utc};
 use judge_relay_operations::events::webhooks::{self, NewWebhook, WebhookRepeat, WebhookRotation};
-use judge_relay_store::events::webhooks::deliveries::{DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery};
+use judge_relay_store::events::webhooks::deliveries::{
+    DeliveryChange, DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery,
+};
 use judge_relay_store::events::webhooks::endpoints::{self, WebhookEndpoint, WebhookSettings};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -117,7 +119,8 @@ pub async fn enable(call: Call<ManageTokens>, name: web::Path<String>) -> Reply 
     Ok(HttpResponse::Ok().json(call.caller.view(webhooks::enable(call.session(), &name).await?)))
 }
 
-/// Stops sending events to an endpoint. Its events wait until retention deletes them.
+/// Stops sending events to an endpoint. Its events wait until you enable it, but they expire when they're older
+/// than the event log's retention period.
 #[utoipa::path(
     post, path = "/v1/admin/webhooks/{name}:disable", tag = "webhooks",
     params(("name" = String, Path, description = "The endpoint's name")),
@@ -172,7 +175,7 @@ query! {
         event_id: Option<Uuid> = uuid(),
         /// Only deliveries for this submission or other aggregate
         aggregate_id: Option<String> = id(),
-        /// Only deliveries in this state: `pending`, `delivered` or `parked`
+        /// Only deliveries in this state: `pending`, `delivered`, `parked` or `discarded`
         state: Option<String> = word(&STATES),
         /// Only events logged at or after this time
         from: Option<DateTime<Utc>> = time(),
@@ -212,7 +215,24 @@ pub async fn list_deliveries(
 )]
 pub async fn repeat(call: Call<ManageTokens>, name: web::Path<String>, body: web::Payload) -> Reply {
     let input = call.command(body).await?;
-    Ok(HttpResponse::Ok().json(webhooks::repeat(call.session(), &name, input).await?))
+    Ok(HttpResponse::Ok()
+        .json(webhooks::change_deliveries(call.session(), &name, DeliveryChange::Repeat, input).await?))
+}
+
+/// Stops sending pending or parked deliveries, 1,000 at a time, oldest first.
+#[utoipa::path(
+    post, path = "/v1/admin/webhooks/{name}:discard", tag = "webhooks",
+    params(("name" = String, Path, description = "The endpoint's name")),
+    request_body(content = WebhookRepeat),
+    responses(
+        (status = 200, description = "The number of deliveries, and where to continue", body = RepeatedDeliveries),
+        (status = 404, description = "The endpoint doesn't exist in this tenant"),
+    ),
+)]
+pub async fn discard(call: Call<ManageTokens>, name: web::Path<String>, body: web::Payload) -> Reply {
+    let input = call.command(body).await?;
+    Ok(HttpResponse::Ok()
+        .json(webhooks::change_deliveries(call.session(), &name, DeliveryChange::Discard, input).await?))
 }
 
 /// The page of deliveries that a query asks for, and the cursor of the next page.

@@ -7,7 +7,7 @@ use judge_relay_operations::common::command::Command;
 use judge_relay_protocol::states::DeliveryState;
 use judge_relay_store::OrUnknown;
 use judge_relay_store::events::webhooks::WebhookAttempt;
-use judge_relay_store::events::webhooks::deliveries::{DeliveryFilter, STATES, WebhookDelivery};
+use judge_relay_store::events::webhooks::deliveries::{DeliveryChange, DeliveryFilter, STATES, WebhookDelivery};
 use maud::{Markup, html};
 
 use super::json;
@@ -65,7 +65,7 @@ async fn find(
     Ok((rows, names, next))
 }
 
-/// The filter is also the selection of a repeat.
+/// The filter is also the selection of the deliveries to resend or discard.
 fn list(
     context: &PageContext,
     name: &str,
@@ -80,7 +80,10 @@ fn list(
             h1 { (endpoint_link(context, name)) " · " (context.label(L::WebhookDeliveries)) }
             @if !rows.is_empty() { div.bar {
                 (csv::link(context))
-                @if !selection.is_empty() { (repeat(context, name, L::RepeatMatching, &selection)) }
+                @if !selection.is_empty() {
+                    (button(context, name, DeliveryChange::Repeat, L::RepeatMatching, &selection))
+                    @if rows.iter().any(is_open) { (button(context, name, DeliveryChange::Discard, L::DiscardMatching, &selection)) }
+                }
             } }
         }
         (filters(context))
@@ -115,7 +118,7 @@ pub(super) fn filters(context: &PageContext) -> Markup {
             // The shared label for `pending` speaks of judging.
             label { span { (context.label(L::State)) } select name="state" {
                 option value="" { (context.label(L::Any)) }
-                @for (state, label) in STATES.into_iter().zip([L::Waiting, L::Delivered, L::Parked]) {
+                @for (state, label) in STATES.into_iter().zip([L::Waiting, L::Delivered, L::Parked, L::Discarded]) {
                     option value=(state) selected[state == context.given("state")] { (context.label(label)) }
                 }
             } }
@@ -139,6 +142,7 @@ fn delivery(context: &PageContext, name: &str, row: &WebhookDelivery, names: &Su
             div.bar {
                 a href=(context.to(&format!("webhooks/{name}/deliveries"))) { (context.label(L::WebhookDeliveries)) }
                 (repeat_one(context, name, row))
+                @if is_open(row) { (button_for_one(context, name, DeliveryChange::Discard, L::Discard, row)) }
             }
         }
         section.sheet { dl.facts {
@@ -184,20 +188,50 @@ fn aggregate(context: &PageContext, row: &WebhookDelivery, names: &SubmissionNam
 }
 
 pub(super) fn state(context: &PageContext, state: &OrUnknown<DeliveryState>) -> Markup {
-    html! { @if *state == DeliveryState::Pending { span.badge { (context.label(L::Waiting)) } } @else { (badge(context, state)) } }
+    match state.known() {
+        Some(DeliveryState::Pending) => html! { span.badge { (context.label(L::Waiting)) } },
+        Some(DeliveryState::Discarded) => html! { span.badge { (context.label(L::Discarded)) } },
+        _ => badge(context, state),
+    }
+}
+
+fn is_open(row: &WebhookDelivery) -> bool {
+    row.state.known().is_some_and(DeliveryState::is_open)
 }
 
 /// A delivery that still waits for its first request has nothing to repeat.
 fn repeat_one(context: &PageContext, name: &str, row: &WebhookDelivery) -> Markup {
     html! { @if row.state != DeliveryState::Pending || row.requests > 0 {
-        (repeat(context, name, L::RepeatDelivery, &[("event_id", &row.event_id.to_string()), ("position", &row.position.to_string())]))
+        (button_for_one(context, name, DeliveryChange::Repeat, L::RepeatDelivery, row))
     } }
 }
 
-fn repeat(context: &PageContext, name: &str, label: L, selection: &[(&str, &str)]) -> Markup {
+fn button_for_one(
+    context: &PageContext,
+    name: &str,
+    change: DeliveryChange,
+    label: L,
+    row: &WebhookDelivery,
+) -> Markup {
+    button(
+        context,
+        name,
+        change,
+        label,
+        &[("event_id", &row.event_id.to_string()), ("position", &row.position.to_string())],
+    )
+}
+
+fn button(context: &PageContext, name: &str, change: DeliveryChange, label: L, selection: &[(&str, &str)]) -> Markup {
+    let (path, confirm, effect) = match change {
+        DeliveryChange::Repeat => (format!("admin/webhooks/{name}:repeat"), L::RepeatDeliveries, L::RepeatEffect),
+        DeliveryChange::Discard => {
+            (format!("admin/webhooks/{name}:discard"), L::DiscardDeliveries, L::DiscardDeliveriesEffect)
+        }
+    };
     html! {
-        form.act data-url=(context.api(&format!("admin/webhooks/{name}:repeat"))) data-preview="count"
-            data-confirm=(context.label(L::RepeatDeliveries)) data-ask=(context.label(L::RepeatEffect)) {
+        form.act data-url=(context.api(&path)) data-preview="count"
+            data-confirm=(context.label(confirm)) data-ask=(context.label(effect)) {
             @for (field, value) in selection {
                 input type="hidden" name={ "selection." (field) } value=(value) data-kind=[(*field == "position").then_some("number")];
             }

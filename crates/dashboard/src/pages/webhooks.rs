@@ -68,7 +68,6 @@ pub(super) async fn endpoint(context: &PageContext, name: &str) -> Result<Page, 
     let fact = |label, value: Markup| html! { div { dt { (context.label(label)) } dd { (value) } } };
     let reason = endpoint.disabled_reason.as_deref().map(|reason| match reason {
         "gone" => L::EndpointGone,
-        "failing" => L::EndpointFailedTooLong,
         _ => L::EndpointDisabledByHand,
     });
     let body = html! {
@@ -83,7 +82,7 @@ pub(super) async fn endpoint(context: &PageContext, name: &str) -> Result<Page, 
                 @if reason.is_some() {
                     (action(context, &endpoint, ":enable", [L::EnableEndpoint, L::EnableEndpointNamed, L::EnableEndpointEffect]))
                 } @else {
-                    @if endpoint.pending > 0 || endpoint.paused_until.is_some() {
+                    @if endpoint.pending > 0 || endpoint.parked > 0 || endpoint.paused_until.is_some() {
                         (action(context, &endpoint, ":enable", [L::RetryDeliveriesNow, L::RetryDeliveriesNamed, L::EnableEndpointEffect]))
                     }
                     (action(context, &endpoint, ":disable", [L::DisableEndpoint, L::DisableEndpointNamed, L::DisableEndpointEffect]))

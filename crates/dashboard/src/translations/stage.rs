@@ -33,7 +33,7 @@ wording! {
     NextEventQuarantined "Your site can't be notified of the verdict because the event is in quarantine. An operator needs to check it." "结果的事件在隔离区中，无法通知您的网站。需要操作员处理。"
     NextWebhook "发往 {} 的 Webhook 尚未送达，将继续发送。"
     NextWebhookDisabled "发往 {} 的 Webhook 正在等待管理员启用该端点。"
-    NextWebhookParked "发往 {} 的 Webhook 已被放弃。管理员可以重发。"
+    NextWebhookParked "发往 {} 的 Webhook 一直被拒收，大约每小时重试一次。"
     NextParked "Nothing happens automatically, unless a late verdict arrives. Once the cause is fixed, an operator can redrive or rejudge it." "不会自动继续，但迟到的结果仍然有效。排除原因后，操作员可以重新投递或重判。"
     NextSending "The judge will respond. If sending is interrupted, the submission will be resent." "等待评测后端应答。如果发送中断，会重新发送。"
     NextAmbiguous "If the judge received it, a result will follow. If there's no result by {}, it will be resent." "评测后端若已收到就会返回结果；到 {} 仍无结果则重新发送。"

@@ -25,8 +25,9 @@ const ERROR_BYTES_MAX: u64 = 4 << 10;
 const ERROR_BODY_LIMIT: Duration = Duration::from_secs(3);
 /// The wait for the service to verify a file, for which it reads all of it.
 const VERIFY_LIMIT: Duration = Duration::from_secs(60);
-const ADDRESS_REFUSED: &str = "the URL must not lead to a loopback, link-local, metadata or denied address; use \
-                               another host, or add its address to the judger's --download-allow";
+const ADDRESS_REFUSED: &str = "the URL must not lead to a loopback, link-local, metadata or denied address; only \
+                               the default tenant may use a private one. Use another host, or add its address to the \
+                               judger's --download-allow";
 
 /// The header that asks a server whether a file has changed.
 pub type Validator = (HeaderName, HeaderValue);
@@ -84,6 +85,8 @@ pub struct Source<'a> {
     pub url: &'a Url,
     /// How the URLs of the service's own files begin.
     pub service: Option<&'a str>,
+    /// For all other URLs. It follows the address rules of the tenant that has chosen the file.
+    pub guarded_client: &'a HttpClient,
     pub rules: Rules<'a>,
     pub furthest: &'a Cell<Furthest>,
     /// The bytes that all downloads have received from this server.
@@ -141,7 +144,7 @@ async fn get_once(
     let silence_limit = if rules.verifies { VERIFY_LIMIT } else { rules.silence_limit };
     let mut url = url.clone();
     for hop in 0..=REDIRECTS_MAX {
-        let client = if is_of_service(&url, service) { service_client } else { &settings.guarded_client };
+        let client = if is_of_service(&url, service) { service_client } else { source.guarded_client };
         // A redirect may lead to another file each time, and a validator holds for one file only.
         let answer = unless_silent(silence_limit, send(client, &url, known.filter(|_| hop == 0))).await??;
         let location = answer.headers().get(LOCATION).and_then(|value| value.to_str().ok());

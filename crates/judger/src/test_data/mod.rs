@@ -18,6 +18,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 pub use download::Furthest;
 use download::{Rules, Source, TransferError, Validator};
 use judge_relay_judging::job::File;
+use judge_relay_protocol::webhook::address::is_trusted;
 use judge_relay_supervision::catch_item;
 pub use pace::CRAWL_LIMIT;
 use serde::Serialize;
@@ -82,8 +83,8 @@ enum Audience {
     Service,
     /// Those of the tenant that has downloaded it.
     Tenant(String),
-    /// Those that name the same URL.
-    Url(String),
+    /// Those that name the same URL and follow the same address rules.
+    Url { url: String, is_trusted: bool },
 }
 
 #[derive(Clone)]
@@ -114,7 +115,9 @@ impl Location {
         let hash = hash.map(|hash| hash.to_ascii_lowercase());
         let audience = match file {
             File::Uploaded { .. } => Audience::Service,
-            _ if hash.is_none() || reader.tenant.is_empty() => Audience::Url(url.to_string()),
+            _ if hash.is_none() || reader.tenant.is_empty() => {
+                Audience::Url { url: url.to_string(), is_trusted: is_trusted(&reader.tenant) }
+            }
             _ => Audience::Tenant(reader.tenant.clone()),
         };
         let key = json!([is_zip, hash, audience]).to_string();
@@ -232,10 +235,15 @@ impl TestData {
     ) -> anyhow::Result<Rc<Archive>> {
         let Location { url, hash, key } = Location::of(file, is_zip, reader)?;
         let service = reader.service_files.as_deref();
+        let clients = &self.settings.guarded_clients;
+        let guarded_client = match file {
+            File::Uploaded { .. } => &clients.trusted,
+            _ => clients.of(&reader.tenant),
+        };
         let requested_at = Instant::now();
         let fetching = self.cache.get(&key, async |cached: Option<Download>| {
             let received = self.received_from(&url);
-            let source = Source { url: &url, service, rules, furthest, received: &received };
+            let source = Source { url: &url, service, guarded_client, rules, furthest, received: &received };
             let (outcome, download) = self.renew(source, hash.as_deref(), is_zip, cached, requested_at).await?;
             Counter::Downloads.count(outcome);
             let bytes = download.files.values().map(|file| file.size.max(BLOCK_BYTES)).sum();

@@ -1,11 +1,11 @@
-//! Managing a tenant's webhook endpoints, and repeating their deliveries. An action on an endpoint returns it as it is now.
+//! Managing a tenant's webhook endpoints, and repeating or discarding their deliveries. An action on an endpoint returns it as it is now.
 
-use judge_relay_protocol::webhook::address::AddressPolicy;
+use judge_relay_protocol::webhook::address::{AddressPolicy, ByTenant};
 use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MAX};
 use judge_relay_protocol::webhook::{event_types, parse_name};
 use judge_relay_store::events::event_log::{self, Payload};
 use judge_relay_store::events::webhooks::deliveries::{
-    self, DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery,
+    self, DeliveryChange, DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery,
 };
 use judge_relay_store::events::webhooks::endpoints::{self, EndpointChange, Target, WebhookEndpoint, WebhookSettings};
 
@@ -58,11 +58,11 @@ command! {
 }
 
 command! {
-    /// The deliveries to resend.
+    /// The deliveries to resend or discard.
     pub struct WebhookRepeat {
         /// You must specify at least one condition.
         pub selection: DeliveryFilter,
-        /// Count the deliveries without resending them.
+        /// Count the deliveries without changing them.
         pub dry_run: Option<bool>,
         /// The `next` value from the previous response.
         pub after: Option<i64>,
@@ -94,9 +94,10 @@ fn validate(settings: WebhookSettings, policy: &AddressPolicy, validation: &mut 
 /// Creates an endpoint. The result has its secret.
 pub async fn create(
     session: Session<'_>,
-    policy: &AddressPolicy,
+    policies: &ByTenant<AddressPolicy>,
     input: Input<NewWebhook>,
 ) -> Outcome<WebhookEndpoint> {
+    let policy = policies.of(session.tenant);
     let (name, settings) = input.validated(|new, validation| {
         let NewWebhook { name, url, event_types, details, concurrency_max } = new;
         validation.check("$.name", parse_name(&name).err());
@@ -110,10 +111,11 @@ pub async fn create(
 /// Changes the settings that are given.
 pub async fn update(
     session: Session<'_>,
-    policy: &AddressPolicy,
+    policies: &ByTenant<AddressPolicy>,
     name: &str,
     input: Input<WebhookSettings>,
 ) -> Outcome<WebhookEndpoint> {
+    let policy = policies.of(session.tenant);
     let settings = input.validated(|settings, validation| validate(settings, policy, validation))?;
     let warnings = warnings(session, &settings).await?;
     Ok(WebhookEndpoint { warnings, ..change(session, name, EndpointChange::Update(settings)).await? })
@@ -139,7 +141,7 @@ pub async fn rotate(session: Session<'_>, name: &str, input: Input<WebhookRotati
     change(session, name, EndpointChange::Rotate(overlap)).await
 }
 
-/// Sends what is pending now, also during a backoff or a pause.
+/// Sends what is pending or parked now, also during a backoff or a pause.
 pub async fn enable(session: Session<'_>, name: &str) -> Outcome<WebhookEndpoint> {
     change(session, name, EndpointChange::Enable).await
 }
@@ -159,20 +161,26 @@ pub async fn delete(session: Session<'_>, name: &str) -> Outcome<WebhookEndpoint
     change(session, name, EndpointChange::Delete).await
 }
 
-/// Makes one batch of deliveries pending again.
-pub async fn repeat(session: Session<'_>, name: &str, input: Input<WebhookRepeat>) -> Outcome<RepeatedDeliveries> {
+/// Resends or discards one batch of deliveries.
+pub async fn change_deliveries(
+    session: Session<'_>,
+    name: &str,
+    change: DeliveryChange,
+    input: Input<WebhookRepeat>,
+) -> Outcome<RepeatedDeliveries> {
     let WebhookRepeat { selection, dry_run, after } = input.validated(|command, validation| {
         let selection = &command.selection;
         validation.id("$.selection.aggregate_id", selection.aggregate_id.as_deref());
         if selection.state.as_deref().is_some_and(|state| !STATES.contains(&state)) {
             validation.report("$.selection.state", format!("must be one of: {}", STATES.join(", ")));
         }
-        validation.check("$.selection", selection.repeat_problem());
+        validation.check("$.selection", selection.selection_problem());
         command
     })?;
-    let repeat =
-        deliveries::repeat(session.pool, target(session, name)?, &selection, after.unwrap_or(0), dry_run == Some(true));
-    session.store(repeat).await?.ok_or(OperationError::NotFound(ENDPOINT))
+    let target = target(session, name)?;
+    let changing =
+        deliveries::change(session.pool, target, change, &selection, after.unwrap_or(0), dry_run == Some(true));
+    session.store(changing).await?.ok_or(OperationError::NotFound(ENDPOINT))
 }
 
 pub async fn find(session: Session<'_>, name: &str) -> Outcome<WebhookEndpoint> {

@@ -1,13 +1,17 @@
-//! Which addresses a webhook may be sent to. The caller resolves the host, and connects only to addresses that this returns.
+//! Which addresses a webhook or a download may reach. The caller resolves the host, and connects only to addresses that this returns.
 
 use std::net::{IpAddr, Ipv4Addr};
 
 use ipnet::IpNet;
 use url::{Host, Url};
 
-/// Names for ranges, and whether each is allowed by default. Addresses in none of them are allowed.
+/// The only tenant that may reach private addresses by default. It's the one that the operator's own site uses.
+const TRUSTED_TENANT: &str = "default";
+const PRIVATE: &str = "10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10 fc00::/7";
+
+/// Names for ranges, and whether the trusted tenant may reach each by default. Addresses in none of them are allowed.
 const GROUPS: [(&str, bool, &str); 5] = [
-    ("private", true, "10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10 fc00::/7"),
+    ("private", true, PRIVATE),
     ("loopback", false, "127.0.0.0/8 ::1"),
     ("link-local", false, "169.254.0.0/16 fe80::/10"),
     (
@@ -61,13 +65,47 @@ pub struct AddressPolicy {
 /// No address of a host is allowed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "must not lead to a loopback, link-local, metadata or denied address; use another host, or add its address to \
-     JUDGE_RELAY_WEBHOOK_ALLOW"
+    "must not lead to a loopback, link-local, metadata or denied address; only the default tenant may use a private \
+     one. Use another host, or add its address to JUDGE_RELAY_WEBHOOK_ALLOW"
 )]
 pub struct AddressRefused;
 
+/// One policy for the trusted tenant and one for the others, or something that's built from each, such as a client.
+#[derive(Clone, Debug)]
+pub struct ByTenant<T> {
+    /// For the `default` tenant, and for jobs from a backend that doesn't have tenants.
+    pub trusted: T,
+    /// For all other tenants.
+    pub others: T,
+}
+
+/// Whether a tenant may reach private addresses by default. The name is empty if a job's sender doesn't have tenants.
+pub fn is_trusted(tenant: &str) -> bool {
+    tenant == TRUSTED_TENANT || tenant.is_empty()
+}
+
+impl<T> ByTenant<T> {
+    /// The one for this tenant.
+    pub fn of(&self, tenant: &str) -> &T {
+        if is_trusted(tenant) { &self.trusted } else { &self.others }
+    }
+
+    /// Builds something from each.
+    pub fn map<U>(self, build: impl Fn(T) -> U) -> ByTenant<U> {
+        ByTenant { trusted: build(self.trusted), others: build(self.others) }
+    }
+}
+
 impl AddressPolicy {
-    /// The defaults with these exceptions.
+    /// Each tenant's defaults with these exceptions, which apply to all tenants.
+    pub fn by_tenant(allow: &[IpNet], deny: &[IpNet]) -> ByTenant<AddressPolicy> {
+        let trusted = AddressPolicy::new(allow, deny);
+        let private = PRIVATE.split(' ').filter_map(range).map(|range| (range, false));
+        let others = AddressPolicy { rules: private.chain(trusted.rules.iter().copied()).collect() };
+        ByTenant { trusted, others }
+    }
+
+    /// The trusted tenant's defaults with these exceptions.
     pub fn new(allow: &[IpNet], deny: &[IpNet]) -> AddressPolicy {
         let refused = GROUPS.iter().filter(|(_, is_allowed, _)| !is_allowed).flat_map(|(.., group)| group.split(' '));
         let mut rules: Vec<_> = refused.filter_map(range).map(|range| (range, false)).collect();

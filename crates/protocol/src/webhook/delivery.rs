@@ -2,6 +2,7 @@
 //!
 //! A failure counts against an event only if another event has succeeded since its first retry, and no other has failed since the
 //! last success. When several events fail in a row, the endpoint is *down*: it gets one probe at a time, and no failure counts.
+//! A rate limiter's rejection isn't a failure at first. It only slows down the endpoint's [pace](super::pace).
 
 use std::time::Duration;
 
@@ -16,6 +17,12 @@ const PROBE_INTERVAL_MAX: Duration = Duration::from_secs(30);
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(86_400);
 /// One or two failures in a row are ordinary, and say nothing about the endpoint.
 const FAILURES_MIN: u32 = 3;
+/// After this many requests for one event, which take about five minutes, a rate limiter's rejection is a failure too.
+const THROTTLED_REQUESTS_MAX: u32 = 15;
+/// A 503 this soon after a success is taken for a rate limiter's rejection, because that's what nginx sends by default.
+const THROTTLED_503_WITHIN: Duration = Duration::from_secs(60);
+/// The longest wait between two requests for a parked delivery.
+const PARKED_INTERVAL: Duration = Duration::from_secs(3_600);
 
 /// The settings of the retries.
 #[derive(Clone, Copy, Debug)]
@@ -26,8 +33,6 @@ pub struct DeliveryRules {
     pub attempts_max: u32,
     /// The wait before a retry.
     pub backoff: Backoff,
-    /// An endpoint that accepts nothing for this long is disabled.
-    pub disable_after: Duration,
 }
 
 /// How a request ended.
@@ -41,12 +46,14 @@ pub enum DeliveryOutcome {
     NotSent,
 }
 
-/// What is known about an endpoint. A success resets all but the first two fields.
+/// What is known about an endpoint. A success resets all but the first three fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct EndpointHealth {
     /// All successes so far.
     pub successes: i64,
+    /// The time of the last one.
+    pub succeeded_at: Option<DateTime<Utc>>,
     /// Set by `Retry-After`.
     pub paused_until: Option<DateTime<Utc>>,
     /// Failures that may be the endpoint's fault.
@@ -84,7 +91,7 @@ pub struct RequestStart {
     is_probe: bool,
 }
 
-/// Which deliveries to send. Only *heads* are ever sent: the first pending delivery of each aggregate.
+/// Which deliveries to send. Of the pending ones, only *heads* are ever sent: the first of each aggregate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HeadSelection {
     /// None before this time.
@@ -106,19 +113,19 @@ pub enum HeadSelection {
 pub enum DeliveryDecision {
     /// The receiver has it.
     Delivered,
-    /// It is due again at this time.
+    /// It keeps its state, and is due again at this time.
     Retry(DateTime<Utc>),
-    /// It is given up, and the next event of its aggregate follows.
-    Park,
-    /// It stays pending, and the endpoint is disabled for this reason.
-    Disable(&'static str),
+    /// The next event of its aggregate no longer waits for it. It is due again at this time.
+    Park(DateTime<Utc>),
+    /// It keeps its state, and the endpoint is disabled because it responded with a 410.
+    Disable,
 }
 
 impl EndpointHealth {
     /// Forgets the failures.
     pub fn reset(&mut self) {
-        *self =
-            EndpointHealth { successes: self.successes, paused_until: self.paused_until, ..EndpointHealth::default() };
+        let EndpointHealth { successes, succeeded_at, paused_until, .. } = *self;
+        *self = EndpointHealth { successes, succeeded_at, paused_until, ..EndpointHealth::default() };
     }
 
     /// Call it when a request for the event at this position begins.
@@ -139,7 +146,7 @@ impl EndpointHealth {
         }
     }
 
-    /// Takes in the outcome of a request. `random` is uniform in [0, 1).
+    /// Takes in the outcome of a request for a pending delivery. `random` is uniform in [0, 1).
     pub fn record(
         &mut self,
         rules: &DeliveryRules,
@@ -151,21 +158,20 @@ impl EndpointHealth {
     ) -> DeliveryDecision {
         let seen = tries.successes_seen.replace(start.successes);
         tries.requests += 1;
-        match outcome {
-            DeliveryOutcome::Answered(200..=299, _) => {
-                self.successes += 1;
-                self.reset();
-                return DeliveryDecision::Delivered;
-            }
-            DeliveryOutcome::Answered(410, _) => return DeliveryDecision::Disable("gone"),
-            DeliveryOutcome::Answered(_, Some(wait)) => {
-                self.paused_until = self.paused_until.max(Some(now + wait.min(RETRY_AFTER_MAX)));
-            }
-            _ => {}
+        if let Some(decision) = self.obey(outcome, now) {
+            return decision;
         }
         let after = |backoff: Backoff, failures| now + backoff.delay(failures, 0.75 + random / 4.0);
         let probing = rules.backoff.capped(PROBE_INTERVAL_MAX);
         self.is_unreachable = outcome == DeliveryOutcome::NotSent;
+        let is_throttled = match outcome {
+            DeliveryOutcome::Answered(429, _) => true,
+            DeliveryOutcome::Answered(503, _) => self.succeeded_at.is_some_and(|at| now < at + THROTTLED_503_WITHIN),
+            _ => false,
+        };
+        if is_throttled && tries.requests <= THROTTLED_REQUESTS_MAX && self.probe_at.is_none() {
+            return DeliveryDecision::Retry(after(probing, tries.requests));
+        }
 
         self.several_fail |= *self.first_failed.get_or_insert(start.position) != start.position;
         // A success beside the first request is no evidence: it may have been the last one before an outage.
@@ -174,12 +180,8 @@ impl EndpointHealth {
         let is_down = self.probe_at.is_some() || self.is_unreachable;
         if !others_succeed || self.several_fail || is_down {
             self.failures += 1;
-            let since = *self.failing_since.get_or_insert(now);
-            let is_repeated = self.failures >= FAILURES_MIN;
-            if is_repeated && now >= since + rules.disable_after {
-                return DeliveryDecision::Disable("failing");
-            }
-            if is_down || (is_repeated && self.several_fail) {
+            self.failing_since.get_or_insert(now);
+            if is_down || (self.failures >= FAILURES_MIN && self.several_fail) {
                 self.probes += u32::from(start.is_probe);
                 self.probe_at = Some(after(probing, self.probes + 1));
                 return DeliveryDecision::Retry(now);
@@ -189,11 +191,45 @@ impl EndpointHealth {
         // The two failures before the evidence count too.
         tries.attempts_used = tries.attempts_used.max(2) + 1;
         if tries.attempts_used >= rules.attempts_max {
-            DeliveryDecision::Park
+            DeliveryDecision::Park(parked_until(now, random))
         } else {
             DeliveryDecision::Retry(after(rules.backoff, tries.attempts_used))
         }
     }
+
+    /// Like [`EndpointHealth::record`], for a parked delivery. Its failure is expected and says nothing about the endpoint.
+    pub fn record_parked(
+        &mut self,
+        tries: &mut Tries,
+        outcome: DeliveryOutcome,
+        now: DateTime<Utc>,
+        random: f64,
+    ) -> DeliveryDecision {
+        tries.requests += 1;
+        self.obey(outcome, now).unwrap_or_else(|| DeliveryDecision::Retry(parked_until(now, random)))
+    }
+
+    /// Does what the response itself asks for. Returns `None` if the request has to be retried.
+    fn obey(&mut self, outcome: DeliveryOutcome, now: DateTime<Utc>) -> Option<DeliveryDecision> {
+        match outcome {
+            DeliveryOutcome::Answered(200..=299, _) => {
+                self.successes += 1;
+                self.succeeded_at = Some(now);
+                self.reset();
+                Some(DeliveryDecision::Delivered)
+            }
+            DeliveryOutcome::Answered(410, _) => Some(DeliveryDecision::Disable),
+            DeliveryOutcome::Answered(_, Some(wait)) => {
+                self.paused_until = self.paused_until.max(Some(now + wait.min(RETRY_AFTER_MAX)));
+                None
+            }
+            _ => None,
+        }
+    }
+}
+
+fn parked_until(now: DateTime<Utc>, random: f64) -> DateTime<Utc> {
+    now + PARKED_INTERVAL.mul_f64(0.75 + random / 4.0)
 }
 
 /// Reads `Retry-After`: seconds, or an HTTP date.

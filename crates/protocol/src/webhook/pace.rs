@@ -1,7 +1,10 @@
-//! How many requests an endpoint gets at once.
+//! How many requests an endpoint gets at once, and how quickly they follow each other.
 //!
 //! A receiver keeps working on requests that have timed out, so a limit that only reacts to timeouts has much work done twice. The
 //! limit therefore starts low, and grows only while even a receiver with a single worker would answer in time.
+//!
+//! A rate limiter counts requests per second, so even one at a time can be too many. Its rejections therefore add a *gap*
+//! between the starts of requests, which each success narrows again.
 
 use std::time::Duration;
 
@@ -13,6 +16,14 @@ use super::delivery::DeliveryOutcome;
 const START: u32 = 4;
 /// The limit does not grow for this long after it was lowered. Otherwise each success would cause the next 429.
 const HOLD: Duration = Duration::from_secs(5);
+/// The gap after the first rejection. Once it has shrunk to half of this, it's dropped.
+const GAP_START: Duration = Duration::from_millis(20);
+const GAP_MAX: Duration = Duration::from_secs(5);
+/// With these factors, a rate limiter rejects about one request in 14.
+const GAP_GROWTH: f64 = 1.5;
+const GAP_DECAY: f64 = 0.97;
+/// The longest wait for a rate limiter that keeps rejecting requests.
+const THROTTLED_WAIT_MAX: Duration = Duration::from_secs(30);
 
 /// The adaptive limit of one endpoint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,6 +31,11 @@ const HOLD: Duration = Duration::from_secs(5);
 pub struct Pace {
     limit: u32,
     held_until: Option<DateTime<Utc>>,
+    gap: Duration,
+    /// No request starts before this time.
+    next_start_at: Option<DateTime<Utc>>,
+    /// The time of the first rejection since the last success.
+    throttled_since: Option<DateTime<Utc>>,
 }
 
 /// A finished request.
@@ -37,7 +53,7 @@ pub struct PaceSample {
 
 impl Default for Pace {
     fn default() -> Pace {
-        Pace { limit: START, held_until: None }
+        Pace { limit: START, held_until: None, gap: Duration::ZERO, next_start_at: None, throttled_since: None }
     }
 }
 
@@ -48,8 +64,25 @@ impl Pace {
         self.limit
     }
 
+    /// The most requests that may be in flight after starting new ones now.
+    pub fn concurrency(&mut self, max: u32, in_flight: u32) -> u32 {
+        let limit = self.limit_within(max);
+        if self.gap.is_zero() { limit } else { limit.min(in_flight + 1) }
+    }
+
+    /// When the next request may start, unless it may start now.
+    pub fn wait_until(&self, now: DateTime<Utc>) -> Option<DateTime<Utc>> {
+        self.next_start_at.filter(|at| *at > now)
+    }
+
+    /// Call it when a request begins.
+    pub fn start(&mut self, now: DateTime<Utc>) {
+        self.next_start_at = (!self.gap.is_zero()).then(|| now + self.gap);
+    }
+
     /// Takes in a request, which had `timeout` to finish.
     pub fn record(&mut self, sample: PaceSample, timeout: Duration, now: DateTime<Utc>) {
+        self.adapt_gap(sample, now);
         let is_overloaded = match sample.outcome {
             DeliveryOutcome::Answered(200..=299, _) => {
                 // With one worker, the time of an answer is proportional to the requests in flight.
@@ -66,6 +99,28 @@ impl Pace {
             // Half of what was too much, not of the limit: the other failures of the same burst then do not halve it again.
             self.limit_within(sample.in_flight.div_ceil(2));
             self.held_until = Some(now + HOLD);
+        }
+    }
+
+    fn adapt_gap(&mut self, sample: PaceSample, now: DateTime<Utc>) {
+        match sample.outcome {
+            DeliveryOutcome::Answered(200..=299, _) => {
+                self.throttled_since = None;
+                let narrower = self.gap.mul_f64(GAP_DECAY);
+                self.gap = if narrower < GAP_START / 2 { Duration::ZERO } else { narrower };
+            }
+            // nginx's rate limiter responds with a 503 by default.
+            DeliveryOutcome::Answered(429 | 503, _) => {
+                // The gap grows once for a run of rejections, and not for an event that may always be rejected.
+                if !sample.is_retry && self.throttled_since.is_none() {
+                    self.gap = self.gap.mul_f64(GAP_GROWTH).clamp(GAP_START, GAP_MAX);
+                }
+                let since = *self.throttled_since.get_or_insert(now);
+                // A limiter with a long window rejects everything until that ends.
+                let throttled_for = (now - since).to_std().unwrap_or_default();
+                self.next_start_at = Some(now + self.gap.max(throttled_for / 2).min(THROTTLED_WAIT_MAX));
+            }
+            _ => {}
         }
     }
 }
@@ -109,15 +164,60 @@ mod tests {
     #[test]
     fn timeouts_end_when_a_receiver_has_become_slow() {
         for work_ms in [1_200, 3_000, 10_000] {
-            let (_, last_timeout) = send_to(1, work_ms, Pace { limit: 16, held_until: None });
+            let (_, last_timeout) = send_to(1, work_ms, Pace { limit: 16, ..Pace::default() });
             // The slowest one needs 30 further requests to work off the first 16.
             assert!(last_timeout.is_some_and(|number| number <= 16 + 30), "{work_ms} ms: {last_timeout:?}");
         }
     }
 
+    /// Sends new events for an hour to a limiter that admits `admitted` requests in each window. Returns how many
+    /// it accepted and rejected.
+    fn send_through_limiter(admitted: u32, window_ms: i64) -> (u32, u32) {
+        let mut pace = Pace::default();
+        let mut now = DateTime::UNIX_EPOCH;
+        let mut window = (now, 0);
+        let (mut accepted, mut rejected) = (0, 0);
+        while now.timestamp() < 3_600 {
+            pace.start(now);
+            if (now - window.0).num_milliseconds() >= window_ms {
+                window = (now, 0);
+            }
+            window.1 += 1;
+            let is_admitted = window.1 <= admitted;
+            accepted += u32::from(is_admitted);
+            rejected += u32::from(!is_admitted);
+            let outcome = if is_admitted { SUCCESS } else { DeliveryOutcome::Answered(429, None) };
+            let duration = Duration::from_millis(5);
+            now += duration;
+            pace.record(PaceSample { outcome, duration, in_flight: 1, is_retry: false }, TIMEOUT, now);
+            now = pace.wait_until(now).unwrap_or(now);
+        }
+        (accepted, rejected)
+    }
+
+    #[test]
+    fn most_of_a_rate_limit_is_used_and_few_requests_are_rejected() {
+        for (admitted, window_ms) in [(1, 500), (10, 1_000), (1, 3_000), (60, 60_000), (1_000, 60_000)] {
+            let (accepted, rejected) = send_through_limiter(admitted, window_ms);
+            let possible = admitted * (3_600_000 / window_ms) as u32;
+            let seen = format!("{admitted} in {window_ms} ms: {accepted} of {possible}, {rejected} rejected");
+            assert!(accepted * 10 >= possible * 6 && rejected * 3 <= accepted, "{seen}");
+        }
+    }
+
+    #[test]
+    fn the_gap_ends_when_the_rate_limit_does() {
+        let mut pace = Pace { limit: 16, gap: GAP_MAX, ..Pace::default() };
+        assert_eq!(pace.concurrency(16, 2), 3);
+        let success = PaceSample { outcome: SUCCESS, duration: Duration::ZERO, in_flight: 1, is_retry: false };
+        (0..210).for_each(|_| pace.record(success, TIMEOUT, DateTime::UNIX_EPOCH));
+        pace.start(DateTime::UNIX_EPOCH);
+        assert_eq!((pace.concurrency(16, 2), pace.wait_until(DateTime::UNIX_EPOCH)), (16, None));
+    }
+
     #[test]
     fn a_burst_of_429s_halves_the_limit_once_and_an_event_that_hangs_does_not() {
-        let mut pace = Pace { limit: 16, held_until: None };
+        let mut pace = Pace { limit: 16, ..Pace::default() };
         let mut after = |outcome, in_flight, is_retry, seconds| {
             let now = DateTime::UNIX_EPOCH + Duration::from_secs(seconds);
             pace.record(PaceSample { outcome, duration: Duration::ZERO, in_flight, is_retry }, TIMEOUT, now);

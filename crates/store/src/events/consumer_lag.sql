@@ -5,7 +5,8 @@ select 'reader', r.tenant, r.name, unread.events,
 from feed_readers r cross join lateral (
     select count(*) as events, min(position) as oldest
     from (select e.position from event_log e
-          where (e.tenant, e.position) > (r.tenant, r.position) and e.tenant <= r.tenant
+          where (e.tenant, e.position) > (r.tenant, greatest(r.position, (select position from event_log_start)))
+            and e.tenant <= r.tenant
           order by e.tenant, e.position limit 10000) counted
 ) unread
 union all

@@ -44,7 +44,7 @@ pub struct Request {
     pub body: Bytes,
 }
 
-/// The client for all endpoints.
+/// The client for all endpoints with the same address policy.
 pub struct Client {
     http: HttpClient,
     timeout: Duration,

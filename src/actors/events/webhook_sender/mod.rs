@@ -4,7 +4,7 @@
 //! Takes: new events, due deliveries and test events.
 //! Leaves: a lease before each request, and the result after it.
 //! If it dies here: the lease ends, and any replica sends the event again with the same id.
-//! Poison: an event that fails while others succeed is parked. Until then only its own aggregate waits.
+//! Poison: an event that fails while others succeed is parked and retried hourly. Until then only its own aggregate waits.
 
 pub mod client;
 
@@ -18,6 +18,7 @@ use judge_relay_base::telemetry::METRICS;
 use judge_relay_operations::common::shell;
 use judge_relay_operations::events::payloads::{self, Event};
 use judge_relay_protocol::webhook::TEST_EVENT;
+use judge_relay_protocol::webhook::address::ByTenant;
 use judge_relay_protocol::webhook::delivery::DeliveryDecision;
 use judge_relay_store::events::event_log::{self, Payload};
 use judge_relay_store::events::webhooks::sending::{self, Finished, Lease, Sender, SendingEndpoint, Step};
@@ -44,7 +45,8 @@ const LEASE_MARGIN: Duration = Duration::from_secs(10);
 /// The actor. Its passes use one database connection at a time, and never wait for a receiver.
 pub struct WebhookSender {
     engine: Arc<Engine>,
-    client: Rc<Client>,
+    /// They don't share connections, because an address is only checked when a connection is made.
+    clients: ByTenant<Rc<Client>>,
     /// Each ends with the id of its endpoint and its result.
     requests: JoinSet<(Uuid, Finished)>,
     /// The leases of `requests`.
@@ -104,16 +106,13 @@ impl WebhookSender {
     /// An actor for this replica.
     pub fn new(engine: Arc<Engine>, tls: Arc<rustls::ClientConfig>) -> WebhookSender {
         let config = &engine.config;
-        let client = Rc::new(Client::new(
-            config.access.webhook_addresses.clone(),
-            config.webhooks.timeout,
-            tls,
-            judge_relay_http_client::resolve,
-        ));
+        let clients = config.access.webhook_addresses.clone().map(|policy| {
+            Rc::new(Client::new(policy, config.webhooks.timeout, Arc::clone(&tls), judge_relay_http_client::resolve))
+        });
         let (requests, running, finished) = Default::default();
         WebhookSender {
             engine,
-            client,
+            clients,
             requests,
             running,
             finished,
@@ -163,7 +162,7 @@ impl WebhookSender {
         let (id, at, body) = (event.id.to_string(), endpoint.now, serde_json::to_vec(event)?);
         let signature = endpoint.secrets.sign(&id, at, &body).ok().context("a webhook secret is invalid; rotate it")?;
         let request = Request { url: endpoint.url.clone(), id, at, signature, body: body.into() };
-        let (client, engine) = (Rc::clone(&self.client), Arc::clone(&self.engine));
+        let (client, engine) = (Rc::clone(self.clients.of(&endpoint.tenant)), Arc::clone(&self.engine));
         let (endpoint, lease) = (endpoint.id, lease.id);
         self.running.push(lease);
         self.requests.spawn_local(async move {
@@ -177,7 +176,7 @@ impl WebhookSender {
 
 /// RetentionSweeper's work on webhooks: deletes one batch of deliveries and returns how many.
 pub async fn sweep(engine: &Engine) -> anyhow::Result<usize> {
-    let deleted = judge_relay_store::events::webhooks::deliveries::sweep(&engine.pool).await?;
+    let deleted = judge_relay_store::events::webhooks::retention::sweep(&engine.pool).await?;
     METRICS.rows_swept_total.with_label_values(&["webhook_deliveries"]).inc_by(deleted as u64);
     Ok(deleted)
 }
@@ -204,18 +203,18 @@ fn report(step: &Step) {
         let outcome = match decision {
             DeliveryDecision::Delivered => "delivered",
             DeliveryDecision::Retry(_) => "failed",
-            DeliveryDecision::Park => {
+            DeliveryDecision::Park(_) => {
                 log::warn!(
                     tenant:% = tenant, webhook:% = name, event_id:% = event;
-                    "webhook {name} of tenant {tenant:?} keeps rejecting event {event}: parked; see `{}`",
+                    "webhook {name} of tenant {tenant:?} keeps rejecting event {event}: parked, retrying hourly; see `{}`",
                     shell::command_on("webhooks deliveries", name, tenant)
                 );
                 "parked"
             }
-            DeliveryDecision::Disable(reason) => {
+            DeliveryDecision::Disable => {
                 log::warn!(
                     tenant:% = tenant, webhook:% = name, event_id:% = event;
-                    "webhook {name} of tenant {tenant:?} is disabled ({reason}); repair it, then run `{}`",
+                    "webhook {name} of tenant {tenant:?} responded with a 410 and is disabled; repair it, then run `{}`",
                     shell::command_on("webhooks enable", name, tenant)
                 );
                 "failed"

@@ -49,6 +49,26 @@ fn only_allowed_addresses_of_a_name_are_returned() {
 }
 
 #[test]
+fn only_the_default_tenant_reaches_private_addresses_unless_they_are_allowed() {
+    let url = parse_url("https://judge.example/").unwrap();
+    let private = "10.1.0.1 172.16.0.1 192.168.0.1 100.64.0.1 fd12::1 64:ff9b::10.0.0.1";
+    let found = format!("127.0.0.1 100.100.100.200 {private}");
+    for (allow, deny, of_default, of_others) in [
+        ("", "", private, ""),
+        ("private", "", private, private),
+        ("10.1.0.0/16", "", private, "10.1.0.1"),
+        ("0.0.0.0/0", "", private, ""),
+        ("loopback", "private", "127.0.0.1", "127.0.0.1"),
+    ] {
+        let policies = AddressPolicy::by_tenant(&parse_ranges(allow).unwrap(), &parse_ranges(deny).unwrap());
+        for (tenant, allowed) in [("default", of_default), ("school", of_others), ("Default", of_others)] {
+            let checked = policies.of(tenant).check(&url, |_| addresses(&format!("{found} 192.0.2.1")));
+            assert_eq!(checked, Ok(addresses(&format!("{allowed} 192.0.2.1"))), "{tenant}: allow {allow}, deny {deny}");
+        }
+    }
+}
+
+#[test]
 fn retry_after_is_seconds_or_a_date() {
     let now = "2030-01-31T12:00:00Z".parse().unwrap();
     let headers = ["120", "Thu, 31 Jan 2030 12:01:00 GMT", "Thu, 31 Jan 2030 11:00:00 GMT", "-1", "soon"];

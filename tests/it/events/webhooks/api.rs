@@ -50,6 +50,18 @@ async fn bad_input_is_refused_with_its_field() {
 }
 
 #[actix::test]
+async fn a_private_url_is_only_saved_for_the_default_tenant() {
+    let scene = api().await;
+    token_row(&scene.pool, "the default tenant's token", "default", "admin").await.unwrap();
+    let private = json!({"name": "h", "url": "http://10.1.0.1/"});
+    assert_eq!(scene.post("/v1/admin/webhooks", "the default tenant's token", "", &private).await.status, 201);
+    assert_eq!(post(&scene, "", private).await.paths(), ["$.url"]);
+    post(&scene, "", json!({"name": "h", "url": URL})).await;
+    let moved = scene.send("PATCH", "/v1/admin/webhooks/h", ADMIN, &[], r#"{"url": "http://10.1.0.1/"}"#).await;
+    assert_eq!(moved.paths(), ["$.url"]);
+}
+
+#[actix::test]
 async fn a_reserved_event_type_in_the_wrong_case_is_refused_and_an_unknown_one_gives_a_warning() {
     let scene = api().await;
     super::log_events(&scene.database.client, "judge", "RatingChanged").await;

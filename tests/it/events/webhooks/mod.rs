@@ -7,6 +7,8 @@ mod client;
 pub mod receiver;
 mod service;
 mod steps;
+mod tenants;
+mod upgrade;
 
 use tokio_postgres::Client;
 

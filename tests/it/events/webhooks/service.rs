@@ -130,7 +130,9 @@ async fn complete_verdicts_arrive_while_other_endpoints_hang() {
     run(&service, &format!("webhooks repeat quick --event {}", judged["id"].as_str().unwrap()), 0).await;
     let again = quick.answer(200).await.event;
     assert!(again["id"] == judged["id"] && again["details"].is_null(), "{again}");
-    run(&service, "webhooks delete quick", 0).await;
+    for (options, code) in [("", 1), (" --dry-run", 0), (" --confirm", 0)] {
+        assert_eq!(run(&service, &format!("webhooks delete quick{options}"), code).await["name"], "quick");
+    }
     run(&service, "webhooks show quick", 1).await;
     assert_eq!(rows(database, "select count(*) from judging_event_subscriptions").await, ["0"]);
 }
@@ -163,7 +165,10 @@ async fn parked_deliveries_and_disabled_endpoints_are_reported() {
     }
     let parked = run(&service, "webhooks deliveries hook --state parked", 0).await;
     assert_eq!([0, 1].map(|number| &parked[0]["history"][number]["status"]), [400, 503]);
-    run(&service, "webhooks repeat hook --state parked", 0).await;
+    for (options, code) in [("", 1), (" --dry-run", 0), (" --confirm", 0)] {
+        assert_eq!(run(&service, &format!("webhooks discard hook --state parked{options}"), code).await["count"], 1);
+    }
+    assert_eq!(run(&service, "webhooks repeat hook --state discarded", 0).await["count"], 1);
     run(&service, "webhooks enable hook", 0).await;
     assert_eq!(
         [receiver.answer(200).await, receiver.answer(200).await].map(|one| one.event["type"].clone()),

@@ -9,9 +9,11 @@ use judge_relay::actors::periodic::Periodic;
 use judge_relay_base::tls;
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::webhook::delivery::{DeliveryOutcome, DeliveryRules};
+use judge_relay_store::events::event_log::feed::{self, After};
 use judge_relay_store::events::webhooks::WebhookAttempt;
-use judge_relay_store::events::webhooks::deliveries::{self, DeliveryFilter};
+use judge_relay_store::events::webhooks::deliveries::{self, DeliveryChange, DeliveryFilter};
 use judge_relay_store::events::webhooks::endpoints::{self, EndpointChange, Target, WebhookEndpoint, WebhookSettings};
+use judge_relay_store::events::webhooks::retention;
 use judge_relay_store::events::webhooks::sending::{self, Finished, Sender};
 use judge_relay_store::events::{consumer_lag, event_log};
 use uuid::Uuid;
@@ -42,18 +44,19 @@ impl Endpoint {
         super::log_events(&database.client, "t", names).await;
         let id = database.row("select id from webhook_endpoints").await.parse().unwrap();
         let backoff = Backoff { base: Duration::ZERO, max: HOUR };
-        let rules = DeliveryRules { concurrency: 3, attempts_max: 3, backoff, disable_after: 120 * HOUR };
+        let rules = DeliveryRules { concurrency: 3, attempts_max: 3, backoff };
         Endpoint { database, id, rules, replica: Uuid::new_v4(), running: Vec::new() }
     }
 
-    /// Records answers such as `a1=200 b1=500`, and returns the events that are sent next. 0 is no connection; 429 asks for an hour.
+    /// Records answers such as `a1=200 b1=500`, and returns the events that are sent next. 0 is no connection,
+    /// and 507 asks for a pause of an hour.
     async fn step(&mut self, answers: &str) -> String {
         let mut finished = Vec::new();
         for (name, status) in answers.split(' ').filter_map(|answer| answer.split_once('=')) {
             let (_, lease) = self.running.remove(self.running.iter().position(|(one, _)| one == name).expect(name));
             let outcome = match status.parse().unwrap() {
                 0 => DeliveryOutcome::NotSent,
-                status => DeliveryOutcome::Answered(status, (status == 429).then_some(HOUR)),
+                status => DeliveryOutcome::Answered(status, (status == 507).then_some(HOUR)),
             };
             let attempt = WebhookAttempt { duration_ms: 1, status: status.parse().ok(), ..Default::default() };
             finished.push(Finished { lease, outcome, attempt });
@@ -105,9 +108,39 @@ impl Endpoint {
         self.database.execute(&sql).await;
     }
 
+    /// `a1` is parked, and `b1` is delivered.
+    async fn with_parked_event() -> Endpoint {
+        let mut endpoint = Endpoint::with_events("a1 b1").await;
+        endpoint.play(&[("", "a1 b1"), ("a1=500", "a1"), ("b1=200 a1=500", "a1"), ("a1=500", "")]).await;
+        endpoint
+    }
+
+    async fn let_an_hour_pass(&self) {
+        self.database.execute("update webhook_deliveries set parked_until = parked_until - interval '1 hour'").await;
+    }
+
+    async fn skip_the_gap(&self) {
+        self.database.execute("update webhook_endpoints set pace = pace - 'next_start_at'").await;
+    }
+
+    /// Lets the whole log expire, and returns the events that are still stored.
+    async fn expire_log(&self) -> String {
+        event_log::expire_through(&self.database.pool, i64::MAX).await.unwrap();
+        retention::sweep(&self.database.pool).await.unwrap();
+        self.database.row("select coalesce(string_agg(type, ' ' order by position), 'none') from event_log").await
+    }
+
+    async fn change_deliveries(&self, change: DeliveryChange, filter: DeliveryFilter) -> usize {
+        deliveries::change(&self.database.pool, TARGET, change, &filter, 0, false).await.unwrap().unwrap().count
+    }
+
     async fn next_step_in(&self) -> Option<f64> {
         sending::schedule(&self.database.pool).await.unwrap()[0].1
     }
+}
+
+fn in_state(state: &str) -> DeliveryFilter {
+    DeliveryFilter { state: Some(state.to_owned()), ..Default::default() }
 }
 
 #[actix::test]
@@ -119,7 +152,77 @@ async fn a_rejected_event_holds_only_its_aggregate_until_it_is_parked() {
         .await;
     endpoint.play(&[("a1=500", "a2"), ("a2=200", "")]).await;
     let read = endpoint.read().await;
-    assert_eq!((read.state.as_str(), read.pending, read.parked, endpoint.next_step_in().await), ("active", 0, 1, None));
+    assert_eq!((read.state.as_str(), read.pending, read.parked), ("active", 0, 1));
+}
+
+#[actix::test]
+async fn a_parked_delivery_is_retried_hourly_and_its_failures_are_not_the_endpoints() {
+    let mut endpoint = Endpoint::with_parked_event().await;
+    for _ in 0..4 {
+        assert!(endpoint.next_step_in().await.is_some_and(|seconds| (2_000.0..=3_600.0).contains(&seconds)));
+        endpoint.let_an_hour_pass().await;
+        endpoint.play(&[("", "a1"), ("a1=500", "")]).await;
+    }
+    let read = endpoint.read().await;
+    assert_eq!((read.state.as_str(), read.failing_since, read.parked), ("active", None, 1));
+    let listed = deliveries::list(&endpoint.database.pool, TARGET, &in_state("parked"), None, 1).await.unwrap();
+    assert!(listed.unwrap()[0].due_at.is_some());
+
+    endpoint.let_an_hour_pass().await;
+    super::log_events(&endpoint.database.client, "t", "a2 a3").await;
+    endpoint.play(&[("", "a2"), ("a2=200", "a3"), ("a3=200", "a1"), ("a1=410", "")]).await;
+    assert_eq!(endpoint.read().await.parked, 1);
+    endpoint.change(EndpointChange::Enable).await;
+    endpoint.play(&[("", "a1"), ("a1=200", "")]).await;
+    assert_eq!((endpoint.read().await.parked, endpoint.next_step_in().await), (0, None));
+}
+
+#[actix::test]
+async fn parked_deliveries_go_one_at_a_time_and_enabling_retries_them_now() {
+    let mut endpoint = Endpoint::with_parked_event().await;
+    let park = "update webhook_deliveries set state = 'parked', parked_until = now() where state = 'delivered'";
+    endpoint.database.execute(park).await;
+    endpoint.change(EndpointChange::Enable).await;
+    endpoint.play(&[("", "b1"), ("", ""), ("b1=500", "a1"), ("a1=500", "")]).await;
+}
+
+#[actix::test]
+async fn a_discarded_delivery_stays_discarded_and_holds_up_nothing() {
+    let mut endpoint = Endpoint::with_events("a1 b1 a2").await;
+    endpoint.play(&[("", "a1 b1"), ("b1=200", "")]).await;
+    assert_eq!(endpoint.change_deliveries(DeliveryChange::Discard, in_state("delivered")).await, 0);
+    let position = endpoint.database.row("select position from event_log where type = 'a1'").await.parse().ok();
+    let a1 = DeliveryFilter { position, ..Default::default() };
+    assert_eq!(endpoint.change_deliveries(DeliveryChange::Discard, a1).await, 1);
+    endpoint.play(&[("", ""), ("a1=500", "a2"), ("a2=200", "")]).await;
+    assert_eq!((endpoint.expire_log().await.as_str(), endpoint.read().await.expired), ("none", 0));
+}
+
+#[actix::test]
+async fn a_503_is_throttling_only_soon_after_a_success() {
+    for (seconds, state) in [(30, "active"), (61, "failing")] {
+        let mut endpoint = Endpoint::with_events("a1 b1 c1 d1").await;
+        endpoint.play(&[("", "a1 b1 c1"), ("a1=200", "d1")]).await;
+        let age = format!(
+            "update webhook_endpoints
+             set health = jsonb_set(health, '{{succeeded_at}}', to_jsonb((health ->> 'succeeded_at')::timestamptz - interval '{seconds} s'))"
+        );
+        endpoint.database.execute(&age).await;
+        endpoint.play(&[("b1=503 c1=503 d1=503", "")]).await;
+        assert_eq!(endpoint.read().await.state.as_str(), state);
+    }
+}
+
+#[actix::test]
+async fn a_throttled_endpoint_is_slowed_down_and_only_fails_if_it_accepts_nothing() {
+    let mut endpoint = Endpoint::with_events("a1 b1 c1 d1").await;
+    endpoint.play(&[("", "a1 b1 c1"), ("a1=429 b1=429 c1=429", "")]).await;
+    for request in 2..=18 {
+        assert_eq!(endpoint.read().await.state.as_str(), "active", "before request {request}");
+        endpoint.skip_the_gap().await;
+        endpoint.play(&[("", "a1"), ("a1=429", "")]).await;
+    }
+    assert_eq!(endpoint.read().await.state.as_str(), "failing");
 }
 
 #[actix::test]
@@ -133,15 +236,14 @@ async fn aggregates_of_different_types_do_not_wait_for_each_other() {
 }
 
 #[actix::test]
-async fn an_outage_retries_only_the_oldest_uses_no_attempts_and_disables_after_five_days() {
+async fn an_outage_retries_only_the_oldest_uses_no_attempts_and_never_disables() {
     let mut endpoint = Endpoint::with_events("a1 b1 c1 d1 a2").await;
     endpoint.play(&[("", "a1 b1 c1"), ("b1=0", ""), ("a1=0 c1=0", "a1")]).await;
-    endpoint.has_failed_for("119 hours").await;
+    endpoint.has_failed_for("400 days").await;
     endpoint.play(&[("a1=0", "a1"); 15]).await;
     assert_eq!(endpoint.read().await.state.as_str(), "failing");
-    endpoint.has_failed_for("121 hours").await;
+    endpoint.change(EndpointChange::Disable).await;
     endpoint.play(&[("a1=0", "")]).await;
-    assert_eq!(endpoint.read().await.disabled_reason.as_deref(), Some("failing"));
     let used = "select sum(attempts_used), max(jsonb_array_length(history)) from webhook_deliveries";
     assert_eq!(endpoint.database.row(used).await, "0 10");
 
@@ -189,7 +291,7 @@ async fn a_rejected_oldest_event_does_not_hide_the_end_of_an_outage() {
 #[actix::test]
 async fn retry_after_and_backoff_wait_and_gone_disables() {
     let mut endpoint = Endpoint::with_events("a1 b1 b2").await;
-    endpoint.play(&[("", "a1 b1"), ("a1=429", ""), ("b1=200", "")]).await;
+    endpoint.play(&[("", "a1 b1"), ("a1=507", ""), ("b1=200", "")]).await;
     assert!(endpoint.next_step_in().await > Some(3_000.0) && endpoint.read().await.paused_until.is_some());
     assert_eq!(endpoint.read().await.state.as_str(), "paused");
     endpoint.change(EndpointChange::Enable).await;
@@ -234,25 +336,70 @@ async fn a_lease_ends_with_its_replica_its_time_or_its_url_and_a_late_answer_is_
 async fn repeated_events_keep_their_order_and_wait_for_a_request_in_flight() {
     let mut endpoint = Endpoint::with_events("a1 a2 a3").await;
     endpoint.play(&[("", "a1"), ("a1=200", "a2"), ("a2=200", "a3")]).await;
-    let filter = DeliveryFilter { state: Some("delivered".to_owned()), ..Default::default() };
-    assert_eq!(deliveries::repeat(&endpoint.database.pool, TARGET, &filter, 0, false).await.unwrap().unwrap().count, 2);
+    assert_eq!(endpoint.change_deliveries(DeliveryChange::Repeat, in_state("delivered")).await, 2);
     endpoint.play(&[("", ""), ("a3=500", "a1"), ("a1=200", "a2"), ("a2=200", "a3")]).await;
 }
 
 #[actix::test]
-async fn deliveries_expire_with_their_events_and_the_rest_continues() {
+async fn an_undelivered_event_outlives_the_log_for_its_endpoint_only() {
+    let mut endpoint = Endpoint::with_parked_event().await;
+    let pool = endpoint.database.pool.clone();
+    let old_cursor = event_log::read(&pool, "t", 0, 2).await.unwrap()[1].cursor();
+    super::log_events(&endpoint.database.client, "t", "c1").await;
+    assert_eq!(endpoint.expire_log().await, "a1 c1", "c1 doesn't have a delivery yet");
+    endpoint.play(&[("", "c1")]).await;
+    assert_eq!(endpoint.expire_log().await, "a1 c1");
+    let read = endpoint.read().await;
+    assert_eq!((read.pending, read.parked, read.expired), (1, 1, 0));
+    assert!(event_log::read(&pool, "t", 0, 10).await.unwrap().is_empty());
+    assert!(feed::page(&pool, "t", After::Cursor(old_cursor), 10).await.unwrap().is_err());
+
+    let time = endpoint.database.row("select to_json(logged_at) #>> '{}' from event_log where type = 'c1'").await;
+    let time = Some(time.parse().unwrap());
+    for (from, to, expected) in [(time, None, "c1"), (None, time, "a1")] {
+        let filter = DeliveryFilter { from, to, ..Default::default() };
+        let listed = deliveries::list(&pool, TARGET, &filter, None, 10).await.unwrap().unwrap();
+        assert_eq!(Vec::from_iter(listed.iter().map(|one| &one.event_type)), [expected]);
+    }
+    endpoint.let_an_hour_pass().await;
+    endpoint.play(&[("c1=200", "a1")]).await;
+    assert_eq!(endpoint.expire_log().await, "a1");
+    endpoint.play(&[("a1=200", "")]).await;
+    assert_eq!(endpoint.expire_log().await, "none");
+}
+
+#[actix::test]
+async fn a_parked_event_expires_for_a_disabled_endpoint_and_stays_for_another() {
+    let endpoint = Endpoint::with_parked_event().await;
+    let other = Target { name: "other", ..TARGET };
+    let pool = &endpoint.database.pool;
+    endpoints::change(pool, other, &EndpointChange::Create(WebhookSettings::default())).await.unwrap();
+    let share = "insert into webhook_deliveries (endpoint_id, position, event_id, aggregate_type, aggregate_id)
+                 select e.id, d.position, event_id, aggregate_type, aggregate_id
+                 from webhook_endpoints e, webhook_deliveries d where name = 'other' and state = 'parked'";
+    endpoint.database.execute(share).await;
+    endpoint.change(EndpointChange::Disable).await;
+    assert_eq!(endpoint.expire_log().await, "a1");
+    let read = endpoint.read().await;
+    assert_eq!((read.parked, read.expired), (0, 1));
+    endpoints::change(pool, other, &EndpointChange::Delete).await.unwrap();
+    assert_eq!(endpoint.expire_log().await, "none");
+}
+
+#[actix::test]
+async fn a_disabled_endpoints_deliveries_expire_and_the_rest_continues() {
     let mut endpoint = Endpoint::with_events("b1 a1 a2").await;
     endpoint.play(&[("", "b1 a1"), ("b1=200 a1=410", "")]).await;
     let pool = endpoint.database.pool.clone();
-    assert_eq!(deliveries::sweep(&pool).await.unwrap(), 0);
+    assert_eq!(retention::sweep(&pool).await.unwrap(), 0);
     let a1 = endpoint.database.row("select position from event_log where type = 'a1'").await;
-    event_log::delete_through(&pool, a1.parse().unwrap()).await.unwrap();
-    assert_eq!((deliveries::sweep(&pool).await.unwrap(), endpoint.read().await.expired), (2, 1));
+    event_log::expire_through(&pool, a1.parse().unwrap()).await.unwrap();
+    assert_eq!((retention::sweep(&pool).await.unwrap(), endpoint.read().await.expired), (2, 1));
     endpoint.change(EndpointChange::Enable).await;
     endpoint.play(&[("", "a2")]).await;
     endpoint.change(EndpointChange::Delete).await;
     assert!(sending::schedule(&pool).await.unwrap().is_empty());
-    assert_eq!(deliveries::sweep(&pool).await.unwrap(), 1);
+    assert_eq!(retention::sweep(&pool).await.unwrap(), 1);
     assert_eq!(endpoint.database.row("select count(*) from webhook_endpoints").await, "0");
 }
 
@@ -303,7 +450,7 @@ async fn new_events_go_before_repeats_and_replays_but_not_within_an_aggregate() 
     endpoint.rules.concurrency = 1;
     endpoint.play(&[("", "a1"), ("a1=200", "b1"), ("b1=200", "c1")]).await;
     let all = DeliveryFilter { from: Some(DateTime::UNIX_EPOCH), ..Default::default() };
-    deliveries::repeat(&endpoint.database.pool, TARGET, &all, 0, false).await.unwrap();
+    endpoint.change_deliveries(DeliveryChange::Repeat, all).await;
     for (name, id, age) in [("replayed", "id", "0"), ("archived", "gen_random_uuid()", "100 days")] {
         let again = format!(
             "insert into event_log select (select position + 1 from event_log_head), {id}, tenant, aggregatetype, '{name}', '{name}',

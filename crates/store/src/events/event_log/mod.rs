@@ -1,5 +1,8 @@
 //! The `event_log` table: appending, reading by position, and retention.
 //! The writer is the SQL function in `../functions/append_event_log.sql`.
+//!
+//! For its readers, the log begins after `event_log_start`. The table also keeps older events while they have a webhook
+//! delivery.
 
 pub mod feed;
 pub mod reports;
@@ -7,11 +10,11 @@ pub mod reports;
 use std::ops::RangeInclusive;
 
 use chrono::{DateTime, Utc};
-use diesel::QueryDsl;
 use diesel::deserialize::{FromSql, FromSqlRow};
 use diesel::pg::{Pg, PgValue};
 use diesel::sql_types::Jsonb;
-use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use diesel::{OptionalExtension, QueryDsl};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::cursor::Cursor;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -123,7 +126,7 @@ async fn read_on(
     Ok(sql_file!("read.sql", columns = LoggedEvent::columns(), tenant, after, limit).load(connection).await?)
 }
 
-/// The events at these positions that have not expired, in the order of the log.
+/// The events at these positions that are still stored, in the order of the log.
 pub async fn at(pool: &Pool, positions: &[i64]) -> StoreResult<Vec<LoggedEvent>> {
     let events = sql!(
         "select {columns} from event_log where position = any({positions}) order by position",
@@ -147,9 +150,17 @@ pub async fn expired(pool: &Pool, days: i32, limit: i64) -> StoreResult<Option<R
     Ok((last > start).then(|| start + 1..=last.min(start + limit)))
 }
 
-/// Deletes the log up to and including this position; returns how many events.
-pub async fn delete_through(pool: &Pool, position: i64) -> StoreResult<usize> {
-    Ok(sql_file!("delete_through.sql", position).execute(&mut pool.get().await?).await?)
+/// Lets the log expire up to and including this position, and returns how many events expired.
+pub async fn expire_through(pool: &Pool, position: i64) -> StoreResult<usize> {
+    let mut connection = pool.get().await?;
+    let expire = connection.transaction(async |connection| {
+        // The lock admits one replica at a time, and keeps deliveries from being deleted in the meantime.
+        let lock = event_log_start::table.select(event_log_start::position).for_update().skip_locked();
+        let Some(start) = lock.get_result::<i64>(connection).await.optional()? else { return Ok(0) };
+        let count: i64 = sql_file!("expire_through.sql", start, position).get_result(connection).await?;
+        Ok(count as usize)
+    });
+    expire.await
 }
 
 /// The types among a tenant's last 10,000 events.

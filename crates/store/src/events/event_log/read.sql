@@ -3,6 +3,6 @@
 -- fits only the tenant's index.
 select {columns}
 from event_log
-where (tenant, position) > ({tenant}, {after}) and tenant <= {tenant}
+where (tenant, position) > ({tenant}, greatest({after}, (select position from event_log_start))) and tenant <= {tenant}
 order by tenant, position
 limit {limit}

@@ -4,7 +4,7 @@ create or replace function webhook_lag(e webhook_endpoints)
 returns table (events bigint, seconds float8) language sql as $$
     with unsent as (
         (select position from webhook_deliveries
-         where endpoint_id = e.id and state = 'pending' and position > (select position from event_log_start)
+         where endpoint_id = e.id and state = 'pending'
          order by position limit 10000)
         union all
         (select position from event_log

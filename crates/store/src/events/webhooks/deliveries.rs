@@ -1,12 +1,12 @@
-//! Inspecting and repeating deliveries, and their retention.
+//! Inspecting, repeating and discarding deliveries.
 
 use std::sync::LazyLock;
 
 use chrono::{DateTime, Utc};
-use diesel::dsl::{exists, not, sql};
+use diesel::dsl::sql;
 use diesel::pg::Pg;
 use diesel::sql_types::{Array, BigInt, Bool, Text};
-use diesel::{BoolExpressionMethods, ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
+use diesel::{BoolExpressionMethods, ExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::states::DeliveryState;
 use serde::{Deserialize, Serialize};
@@ -16,16 +16,16 @@ use uuid::Uuid;
 
 use super::endpoints::{Target, lock, record_action};
 use super::{WebhookAttempt, decode, set_heads_due};
-use crate::db::sql::{clock_timestamp, json_row, sql, sql_file};
+use crate::db::sql::{json_row, sql, sql_file};
 use crate::events::event_log::Payload;
 use crate::reports::search::{conditions, words_for_list};
 use crate::schema::{webhook_deliveries as deliveries, webhook_endpoints as endpoints};
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// The states of a delivery.
-pub const STATES: [&str; 3] = ["pending", "delivered", "parked"];
-/// Deliveries that one transaction repeats or deletes.
-const BATCH: i64 = 1_000;
+pub const STATES: [&str; 4] = ["pending", "delivered", "parked", "discarded"];
+/// Deliveries that one transaction changes or deletes.
+pub(super) const BATCH: i64 = 1_000;
 /// A dry run counts up to here.
 const COUNT_MAX: i64 = 100_000;
 
@@ -52,7 +52,7 @@ json_row! {
         pub aggregate_id: String,
         /// When the event was logged.
         pub logged_at: DateTime<Utc>,
-        /// `pending`, `delivered` or `parked`.
+        /// `pending`, `delivered`, `parked` or `discarded`.
         #[schema(value_type = String)]
         pub state: OrUnknown<DeliveryState>,
         /// The earliest time at which the next request will be sent. Null while a pending delivery is waiting for an
@@ -105,7 +105,7 @@ pub struct DeliveryFilter {
     pub search: Option<String>,
     /// Only deliveries for this submission or other aggregate.
     pub aggregate_id: Option<String>,
-    /// `pending`, `delivered` or `parked`.
+    /// `pending`, `delivered`, `parked` or `discarded`.
     pub state: Option<String>,
     /// Only deliveries of events logged at or after this time.
     pub from: Option<DateTime<Utc>>,
@@ -113,43 +113,46 @@ pub struct DeliveryFilter {
     pub to: Option<DateTime<Utc>>,
 }
 
-/// The result of resending deliveries.
+/// What an administrator does with a selection of deliveries.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DeliveryChange {
+    /// Make them pending, with all their attempts.
+    Repeat,
+    /// Stop sending those that are pending or parked.
+    Discard,
+}
+
+/// The result of resending or discarding deliveries.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct RepeatedDeliveries {
-    /// The number of deliveries that were made pending. A dry run counts all the matching deliveries, up to 100,000.
+    /// The number of deliveries that were changed. A dry run counts all that would be changed, up to 100,000.
     pub count: usize,
     /// Set if more deliveries may match. To continue, resend the request with this value as `after`.
     pub next: Option<i64>,
 }
 
 impl DeliveryFilter {
-    /// The rule that it breaks as the selection of a repeat.
-    pub fn repeat_problem(&self) -> Option<&'static str> {
+    /// The rule that it breaks as the selection of a [`DeliveryChange`].
+    pub fn selection_problem(&self) -> Option<&'static str> {
         if *self == DeliveryFilter::default() {
             return Some("must name an event, an aggregate, a state or a time range");
         }
         self.from.zip(self.to).filter(|(from, to)| from >= to).map(|_| "must have `from` before `to`")
     }
 
-    /// Selects the positions of the matching deliveries whose events still exist. `words` are those of the search.
+    /// Selects the positions of the matching deliveries. `words` are those of the search.
     async fn query(
         &self,
         connection: &mut AsyncPgConnection,
         (tenant, endpoint): (&str, Uuid),
         words: Vec<String>,
     ) -> StoreResult<deliveries::BoxedQuery<'_, Pg, BigInt>> {
-        let storable = |at: DateTime<Utc>| at.max(DateTime::UNIX_EPOCH);
-        let bounds = sql!(
-            "select greatest(position, case when {from} is not null then event_log_position_before({from}) end),
-                    case when {to} is not null then event_log_position_before({to}) end from event_log_start",
-            from = self.from.map(storable),
-            to = self.to.map(storable)
-        );
-        let (after, through): (i64, Option<i64>) = bounds.get_result(connection).await?;
+        let after = position_before(connection, self.from).await?.unwrap_or(0);
+        let through = position_before(connection, self.to).await?.unwrap_or(i64::MAX);
         let mut query = deliveries::table
             .select(deliveries::position)
             .filter(deliveries::endpoint_id.eq(endpoint))
-            .filter(deliveries::position.between(after + 1, through.unwrap_or(i64::MAX)))
+            .filter(deliveries::position.between(after + 1, through))
             .into_boxed();
         if let Some(position) = self.position {
             query = query.filter(deliveries::position.eq(position));
@@ -172,6 +175,12 @@ impl DeliveryFilter {
         sql!("set local plan_cache_mode = force_custom_plan").execute(connection).await?;
         Ok(query)
     }
+}
+
+async fn position_before(connection: &mut AsyncPgConnection, time: Option<DateTime<Utc>>) -> StoreResult<Option<i64>> {
+    let Some(time) = time else { return Ok(None) };
+    let storable = time.max(DateTime::UNIX_EPOCH);
+    Ok(Some(sql_file!("position_before.sql", time = storable).get_result(connection).await?))
 }
 
 /// A page of an endpoint's deliveries before a position, the newest first. `None`: there is no such endpoint.
@@ -206,90 +215,86 @@ pub async fn of_submission(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<V
     rows.into_iter().map(decode).collect()
 }
 
-/// Makes the next matching deliveries after a position pending, with all their attempts. `None`: there is no such endpoint.
-pub async fn repeat(
+/// Changes the next matching deliveries after a position. `None`: there is no such endpoint.
+pub async fn change(
     pool: &Pool,
     target: Target<'_>,
+    change: DeliveryChange,
     filter: &DeliveryFilter,
     after: i64,
     dry_run: bool,
 ) -> StoreResult<Option<RepeatedDeliveries>> {
     let words = words_for_list(pool, filter.search.as_deref()).await;
     let mut connection = pool.get().await?;
-    let repeat = connection.transaction(async |connection| {
+    let changing = connection.transaction(async |connection| {
         let Some((id, _)) = lock(connection, target).await? else { return Ok(None) };
-        let rest = filter.query(connection, (target.tenant, id), words).await?.filter(deliveries::position.gt(after));
+        let mut rest =
+            filter.query(connection, (target.tenant, id), words).await?.filter(deliveries::position.gt(after));
+        if change == DeliveryChange::Discard {
+            rest = rest.filter(deliveries::state.eq_any(DeliveryState::OPEN.map(DeliveryState::as_str)));
+        }
         let limit = if dry_run { COUNT_MAX } else { BATCH };
         let positions: Vec<i64> = rest.order(deliveries::position).limit(limit).load(connection).await?;
         let count = positions.len();
         if dry_run {
             return Ok(Some(RepeatedDeliveries { count, next: None }));
         }
-        // A repeated event goes before the later ones of its aggregate that are still pending.
-        set_heads_due(connection, id, &positions, false).await?;
-        let was_over = deliveries::state.ne(DeliveryState::Pending.as_str());
-        diesel::update(deliveries::table)
-            .filter(deliveries::endpoint_id.eq(id))
-            .filter(deliveries::position.eq_any(&positions))
-            .set((
-                deliveries::state.eq(DeliveryState::Pending.as_str()),
-                // One that is pending anyway keeps its place.
-                deliveries::is_low_priority.eq(deliveries::is_low_priority.or(was_over)),
-                deliveries::requests.eq(0),
-                deliveries::attempts_used.eq(0),
-                deliveries::successes_seen.eq(None::<i64>),
-            ))
-            .execute(connection)
-            .await?;
-        set_heads_due(connection, id, &positions, true).await?;
-        record_action(connection, target, "webhook.repeat", json!({ "count": count, "selection": filter })).await?;
+        let action = match change {
+            DeliveryChange::Repeat => {
+                repeat(connection, id, &positions).await?;
+                "webhook.repeat"
+            }
+            DeliveryChange::Discard => {
+                discard(connection, id, &positions).await?;
+                "webhook.discard"
+            }
+        };
+        record_action(connection, target, action, json!({ "count": count, "selection": filter })).await?;
         Ok(Some(RepeatedDeliveries { count, next: positions.last().copied().filter(|_| count as i64 == BATCH) }))
     });
-    repeat.await
+    changing.await
 }
 
-/// Deletes a batch of each endpoint's deliveries whose events are gone, and deleted endpoints. Returns the number of deliveries.
-pub async fn sweep(pool: &Pool) -> StoreResult<usize> {
-    let ids: Vec<Uuid> = endpoints::table.select(endpoints::id).load(&mut pool.get().await?).await?;
-    let mut deleted = 0;
-    for id in ids {
-        deleted += pool.get().await?.transaction(async |connection| sweep_endpoint(connection, id).await).await?;
-    }
-    Ok(deleted)
-}
-
-async fn sweep_endpoint(connection: &mut AsyncPgConnection, id: Uuid) -> StoreResult<usize> {
-    let endpoint = endpoints::table.find(id);
-    let columns = (endpoints::deleted_at.is_not_null(), sql::<BigInt>("(select position from event_log_start)"));
-    let locked = endpoint.select(columns).for_no_key_update().get_result::<(bool, i64)>(connection).await.optional()?;
-    let Some((is_deleted, start)) = locked else { return Ok(0) };
-    let own = deliveries::table.filter(deliveries::endpoint_id.eq(id));
-    let positions: Vec<i64> = own
-        .filter(deliveries::position.le(if is_deleted { i64::MAX } else { start }))
-        .select(deliveries::position)
-        .order(deliveries::position)
-        .limit(BATCH)
-        .load(connection)
+async fn repeat(connection: &mut AsyncPgConnection, endpoint: Uuid, positions: &[i64]) -> StoreResult<()> {
+    // A repeated event goes before the later ones of its aggregate that are still pending.
+    set_heads_due(connection, endpoint, positions, false).await?;
+    let was_over = deliveries::state.ne(DeliveryState::Pending.as_str());
+    diesel::update(deliveries::table)
+        .filter(deliveries::endpoint_id.eq(endpoint))
+        .filter(deliveries::position.eq_any(positions))
+        .set((
+            deliveries::state.eq(DeliveryState::Pending.as_str()),
+            // One that is pending anyway keeps its place.
+            deliveries::is_low_priority.eq(deliveries::is_low_priority.or(was_over)),
+            deliveries::parked_until.eq(None::<DateTime<Utc>>),
+            deliveries::requests.eq(0),
+            deliveries::attempts_used.eq(0),
+            deliveries::successes_seen.eq(None::<i64>),
+        ))
+        .execute(connection)
         .await?;
-    if let Some(last) = positions.last() {
-        let batch = own.filter(deliveries::position.le(last));
-        // Parked first, so that the next events of their aggregates become heads.
-        let parked =
-            (deliveries::state.eq(DeliveryState::Parked.as_str()), deliveries::due_at.eq(None::<DateTime<Utc>>));
-        let expired = diesel::update(batch.filter(deliveries::state.eq(DeliveryState::Pending.as_str())))
-            .set(parked)
-            .execute(connection)
-            .await?;
-        if expired > 0 {
-            set_heads_due(connection, id, &positions, true).await?;
-            let due = endpoints::next_step_at.eq(clock_timestamp().nullable());
-            let counted = endpoints::expired.eq(endpoints::expired + expired as i64);
-            diesel::update(endpoint).set((due, counted)).execute(connection).await?;
-        }
-        diesel::delete(batch).execute(connection).await?;
+    set_heads_due(connection, endpoint, positions, true).await
+}
+
+/// Discards the pending and parked ones among these deliveries, and returns how many there were.
+pub(super) async fn discard(
+    connection: &mut AsyncPgConnection,
+    endpoint: Uuid,
+    positions: &[i64],
+) -> StoreResult<usize> {
+    let count = diesel::update(deliveries::table)
+        .filter(deliveries::endpoint_id.eq(endpoint))
+        .filter(deliveries::position.eq_any(positions))
+        .filter(deliveries::state.eq_any(DeliveryState::OPEN.map(DeliveryState::as_str)))
+        .set((
+            deliveries::state.eq(DeliveryState::Discarded.as_str()),
+            deliveries::due_at.eq(None::<DateTime<Utc>>),
+            deliveries::parked_until.eq(None::<DateTime<Utc>>),
+        ))
+        .execute(connection)
+        .await?;
+    if count > 0 {
+        set_heads_due(connection, endpoint, positions, true).await?;
     }
-    if is_deleted {
-        diesel::delete(endpoint.filter(not(exists(own)))).execute(connection).await?;
-    }
-    Ok(positions.len())
+    Ok(count)
 }

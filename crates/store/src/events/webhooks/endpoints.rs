@@ -48,7 +48,7 @@ json_row! {
         /// `active`, `paused` (waiting until `paused_until`), `failing` or `disabled`.
         #[schema(value_type = String)]
         pub state: OrUnknown<EndpointState>,
-        /// `manual`, `gone` (the endpoint responded with a 410) or `failing`.
+        /// `manual`, or `gone` if the endpoint responded with a 410.
         pub disabled_reason: Option<String>,
         /// The time of the first failure since the last success.
         pub failing_since: Option<DateTime<Utc>>,
@@ -58,9 +58,10 @@ json_row! {
         pub pending: i64,
         /// The age of the oldest pending event.
         pub lag_seconds: f64,
-        /// The number of deliveries that the service gave up on. Counting stops at 10,000.
+        /// The number of deliveries that the endpoint keeps rejecting. They're retried about once an hour. Counting stops
+        /// at 10,000.
         pub parked: i64,
-        /// The number of pending deliveries that retention has deleted.
+        /// The number of pending or parked deliveries that expired while the endpoint was disabled.
         pub expired: i64,
         /// When each of the older secrets will stop being used for signing.
         pub old_secrets_expire_at: Vec<DateTime<Utc>>,
@@ -118,7 +119,7 @@ pub enum EndpointChange {
     Create(WebhookSettings),
     /// Change its settings.
     Update(WebhookSettings),
-    /// Send what is pending now, also during a backoff or a pause.
+    /// Send what is pending or parked now, also during a backoff or a pause.
     Enable,
     /// Stop sending, and keep what is pending.
     Disable,
@@ -318,7 +319,7 @@ async fn subscribe_to_judging(
     Ok(())
 }
 
-/// Ends every wait, and restarts the pace and the time until the endpoint is disabled. An endpoint that is down begins with a probe.
+/// Ends every wait, and restarts the pace. An endpoint that is down begins with a probe.
 async fn retry_now(connection: &mut AsyncPgConnection, id: Uuid, now: DateTime<Utc>) -> StoreResult<()> {
     let row = endpoints::table.find(id);
     let old: EndpointHealth = decode(row.select(endpoints::health).get_result(connection).await?)?;
@@ -328,8 +329,10 @@ async fn retry_now(connection: &mut AsyncPgConnection, id: Uuid, now: DateTime<U
         .set((endpoints::health.eq(json!(health)), endpoints::pace.eq(json!({}))))
         .execute(connection)
         .await?;
-    let waiting = deliveries::table.filter(deliveries::endpoint_id.eq(id)).filter(deliveries::due_at.gt(now));
-    diesel::update(waiting).set(deliveries::due_at.eq(now)).execute(connection).await?;
+    let own = deliveries::table.filter(deliveries::endpoint_id.eq(id));
+    diesel::update(own.filter(deliveries::due_at.gt(now))).set(deliveries::due_at.eq(now)).execute(connection).await?;
+    let parked = own.filter(deliveries::parked_until.gt(now));
+    diesel::update(parked).set(deliveries::parked_until.eq(now)).execute(connection).await?;
     Ok(())
 }
 

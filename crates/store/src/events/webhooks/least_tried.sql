@@ -1,7 +1,7 @@
 -- Among the newest heads of an endpoint, the one with the fewest requests. `untried_only`: it must have none.
 select to_jsonb(d) - 'history' from (
     select * from webhook_deliveries
-    where endpoint_id = {endpoint} and due_at is not null and position > (select position from event_log_start)
+    where endpoint_id = {endpoint} and due_at is not null
     order by position desc limit 1000
 ) d
 where not {untried_only} or requests = 0

@@ -5,6 +5,7 @@
 
 pub mod deliveries;
 pub mod endpoints;
+pub mod retention;
 pub mod sending;
 
 use chrono::{DateTime, Utc};

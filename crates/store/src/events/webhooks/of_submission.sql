@@ -9,7 +9,8 @@ with endpoints as (
     where (tenant, position) > ({tenant}, (select min(position) from endpoints)) and tenant <= {tenant}
     order by tenant, position limit 10000
 ), deliveries as (
-    select d.endpoint_id, d.position, l.type, d.state, d.due_at, d.history -> 0 as last_request
+    select d.endpoint_id, d.position, l.type, d.state, coalesce(d.due_at, d.parked_until) as due_at,
+           d.history -> 0 as last_request
     from webhook_deliveries d, lateral (select type from event_log where position = d.position offset 0) l
     where d.aggregate_id = {submission} and d.aggregate_type = 'submission'
     union all

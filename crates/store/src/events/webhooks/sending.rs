@@ -102,7 +102,7 @@ pub struct Lease {
     in_flight: u32,
 }
 
-/// The first pending delivery of an aggregate.
+/// A delivery that may be sent: the first pending one of an aggregate, or a parked one.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct DeliveryHead {
     /// Its event's position in the log.
@@ -110,6 +110,7 @@ pub struct DeliveryHead {
     event_id: Uuid,
     aggregate_type: String,
     aggregate_id: String,
+    parked_until: Option<DateTime<Utc>>,
     #[serde(flatten)]
     tries: Tries,
 }
@@ -138,7 +139,8 @@ async fn step_in(
     set_heads_due(connection, id, &changed, true).await?;
     step.endpoint.drop_lost_leases(sender);
     let max = step.endpoint.concurrency_max.unwrap_or(u32::MAX).min(sender.rules.concurrency as u32);
-    let rules = DeliveryRules { concurrency: step.endpoint.pace.limit_within(max) as usize, ..*sender.rules };
+    let concurrency = step.endpoint.pace.concurrency(max, step.endpoint.leases.len() as u32);
+    let rules = DeliveryRules { concurrency: concurrency as usize, ..*sender.rules };
     let next_due = match step.endpoint.disabled_reason {
         None => step.lease_deliveries(connection, &Sender { rules: &rules, ..*sender }).await?,
         Some(_) => None,
@@ -162,7 +164,7 @@ impl Step {
         let (endpoint, mut rows, mut positions) = (&mut self.endpoint, Vec::new(), Vec::new());
         for Finished { lease, outcome, attempt } in finished {
             let Some(lease) = endpoint.leases.extract_if(.., |held| held.id == *lease).next() else { continue };
-            let Some(DeliveryHead { position, mut tries, .. }) = lease.head else {
+            let Some(DeliveryHead { position, parked_until, mut tries, .. }) = lease.head else {
                 if endpoint.test_id == Some(lease.event_id) {
                     endpoint.test_result = Some(json!(attempt));
                 }
@@ -172,19 +174,26 @@ impl Step {
             let sample = PaceSample { outcome: *outcome, duration, in_flight: lease.in_flight, is_retry };
             endpoint.pace.record(sample, sender.timeout, endpoint.now);
             let random = judge_relay_base::jitter::fraction();
-            let decision =
-                endpoint.health.record(sender.rules, &mut tries, lease.start, *outcome, endpoint.now, random);
+            let (health, now) = (&mut endpoint.health, endpoint.now);
+            let (old_state, decision) = match parked_until {
+                Some(_) => (DeliveryState::Parked, health.record_parked(&mut tries, *outcome, now, random)),
+                None => (
+                    DeliveryState::Pending,
+                    health.record(sender.rules, &mut tries, lease.start, *outcome, now, random),
+                ),
+            };
             let (state, due_at) = match decision {
-                DeliveryDecision::Delivered => (DeliveryState::Delivered.as_str(), None),
-                DeliveryDecision::Park => (DeliveryState::Parked.as_str(), None),
-                DeliveryDecision::Retry(at) => (DeliveryState::Pending.as_str(), Some(at)),
-                DeliveryDecision::Disable(reason) => {
-                    endpoint.disabled_reason.get_or_insert_with(|| reason.to_owned());
-                    (DeliveryState::Pending.as_str(), Some(endpoint.now))
+                DeliveryDecision::Delivered => (DeliveryState::Delivered, None),
+                DeliveryDecision::Park(until) => (DeliveryState::Parked, Some(until)),
+                DeliveryDecision::Retry(at) => (old_state, Some(at)),
+                DeliveryDecision::Disable => {
+                    endpoint.disabled_reason.get_or_insert_with(|| "gone".to_owned());
+                    (old_state, Some(now))
                 }
             };
             rows.push(json!({
-                "position": position, "state": state, "due_at": due_at, "attempt": attempt,
+                "position": position, "old_state": old_state.as_str(), "state": state.as_str(), "due_at": due_at,
+                "attempt": attempt,
                 "requests": tries.requests, "attempts_used": tries.attempts_used, "successes_seen": tries.successes_seen,
             }));
             positions.push(position);
@@ -205,8 +214,10 @@ impl Step {
         sender: &Sender<'_>,
     ) -> StoreResult<Option<DateTime<Utc>>> {
         let endpoint = &self.endpoint;
+        let next_start = endpoint.pace.wait_until(endpoint.now);
         let (wanted, heads) = match endpoint.health.select(sender.rules, endpoint.leases.len(), endpoint.now) {
             HeadSelection::Wait(until) => return Ok(Some(until)),
+            _ if next_start.is_some() => return Ok(next_start),
             HeadSelection::Due(0) => return Ok(None),
             HeadSelection::Due(limit) => (limit, endpoint.heads(connection, limit, false).await?),
             HeadSelection::Oldest => (1, endpoint.heads(connection, 1, true).await?),
@@ -221,24 +232,45 @@ impl Step {
             self.lease(sender, head.event_id, Some(head));
         }
         if self.leased.len() == wanted {
-            return Ok(None);
+            return Ok(self.endpoint.pace.wait_until(self.endpoint.now));
         }
         let in_flight = self.endpoint.leases.iter().filter_map(|lease| Some(lease.head.as_ref()?.position));
         let statement = sql!(
             "select min(due_at) filter (where due_at > {now}), count(*) from webhook_deliveries
-             where endpoint_id = {endpoint} and due_at is not null
-                 and position > (select position from event_log_start)
-               and position <> all({in_flight})",
+             where endpoint_id = {endpoint} and due_at is not null and position <> all({in_flight})",
             endpoint = self.endpoint.id,
             now = self.endpoint.now,
             in_flight = in_flight.collect::<Vec<_>>()
         );
         let (next_due, waiting): (Option<DateTime<Utc>>, i64) = statement.get_result(connection).await?;
         if waiting == 0 && self.endpoint.leases.is_empty() {
-            // Days without events must not count as days of failure.
+            // An endpoint that has nothing left to receive isn't failing.
             self.endpoint.health.reset();
         }
-        Ok(next_due)
+        let parked_due = self.lease_parked(connection, sender).await?;
+        Ok(next_due.into_iter().chain(parked_due).min())
+    }
+
+    /// Parked deliveries use room that the pending ones have left, and go one at a time, so that they can't crowd
+    /// those out. Returns when the next one will be due, unless that depends on a request in flight or a probe.
+    async fn lease_parked(
+        &mut self,
+        connection: &mut AsyncPgConnection,
+        sender: &Sender<'_>,
+    ) -> StoreResult<Option<DateTime<Utc>>> {
+        let SendingEndpoint { id, health, leases, now, .. } = &self.endpoint;
+        let mut in_flight = leases.iter().filter_map(|lease| lease.head.as_ref());
+        if health.probe_at.is_some() || in_flight.any(|head| head.parked_until.is_some()) {
+            return Ok(None);
+        }
+        let query = sql_file!("next_parked.sql", endpoint = *id, leases = json!(leases));
+        let Some(row) = query.load::<Value>(connection).await?.pop() else { return Ok(None) };
+        let parked: DeliveryHead = decode(row)?;
+        if parked.parked_until > Some(*now) {
+            return Ok(parked.parked_until);
+        }
+        self.lease(sender, parked.event_id, Some(parked));
+        Ok(None)
     }
 
     fn lease(&mut self, sender: &Sender<'_>, event_id: Uuid, head: Option<DeliveryHead>) {
@@ -246,6 +278,9 @@ impl Step {
         let (until, start) = (self.endpoint.now + sender.lease, self.endpoint.health.start(position));
         let in_flight = self.endpoint.leases.len() as u32 + 1;
         let lease = Lease { id: Uuid::new_v4(), event_id, head, owner: sender.instance, until, start, in_flight };
+        if lease.head.is_some() {
+            self.endpoint.pace.start(self.endpoint.now);
+        }
         self.endpoint.leases.push(lease.clone());
         self.leased.push(lease);
     }

@@ -20,7 +20,7 @@ select
         from (
             select due_at
             from webhook_deliveries
-            where endpoint_id = e.id and due_at is not null and position > (select position from event_log_start)
+            where endpoint_id = e.id and due_at is not null
             order by position
             limit 100
         ) head
@@ -31,7 +31,8 @@ select
         created_at,
         (last_attempt ->> 'at')::timestamptz + (last_attempt ->> 'duration_ms')::bigint * interval '1 ms',
         (health ->> 'paused_until')::timestamptz,
-        (health ->> 'probe_at')::timestamptz
+        (health ->> 'probe_at')::timestamptz,
+        (pace ->> 'next_start_at')::timestamptz
     ) as last_progress_at,
     case when leases <> '[]' then next_step_at end as in_flight_until,
     xmax::text as locker

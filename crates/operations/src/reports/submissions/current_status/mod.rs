@@ -47,11 +47,11 @@ impl CurrentStatus {
     pub fn add_webhooks(&mut self, webhooks: &[SubmissionWebhook]) {
         let is_last_step =
             [T::NextJudged, T::NextCancelled, T::NextNoRequest].map(Into::into).contains(&self.next.text);
-        let open = webhooks.iter().find(|webhook| webhook.state != DeliveryState::Delivered);
+        let open = webhooks.iter().find(|webhook| webhook.state.known().is_some_and(DeliveryState::is_open));
         let Some(webhook) = open.filter(|_| is_last_step) else { return };
         let next = match webhook.state.known() {
-            Some(DeliveryState::Parked) => T::NextWebhookParked,
             _ if webhook.endpoint_is_disabled => T::NextWebhookDisabled,
+            Some(DeliveryState::Parked) => T::NextWebhookParked,
             _ => T::NextWebhook,
         };
         self.next = Phrase::new(next, [Argument::verbatim(&webhook.endpoint)]);

@@ -190,6 +190,7 @@ fn an_undelivered_webhook_is_the_last_step() {
     assert_eq!(next("judged", "delivered", true), T::NextJudged.into());
     assert_eq!(next("judged", "pending", false), T::NextWebhook.into());
     assert_eq!(next("cancelled", "pending", true), T::NextWebhookDisabled.into());
-    assert_eq!(next("judged", "parked", true), T::NextWebhookParked.into());
+    assert_eq!(next("judged", "parked", false), T::NextWebhookParked.into());
+    assert_eq!(next("judged", "parked", true), T::NextWebhookDisabled.into());
     assert_eq!(next("parked", "pending", false), T::NextParked.into());
 }

@@ -34,7 +34,7 @@ crate::common::phrase::texts! {
         outbox row."
     NextWebhook "Its webhook to {} hasn't been delivered yet and is waiting to be sent."
     NextWebhookDisabled "Its webhook to {} won't be sent until an administrator enables that endpoint."
-    NextWebhookParked "The service gave up on its webhook to {}. An administrator can resend it."
+    NextWebhookParked "Its webhook to {} keeps being rejected, so it's retried about once an hour."
     NextParked "Nothing happens automatically, though a late verdict for this generation would still count. Once the \
         cause is fixed, an operator can redrive it (same generation, with a fresh set of attempts) or rejudge it (new \
         generation)."

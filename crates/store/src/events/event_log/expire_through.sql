@@ -1,0 +1,23 @@
+-- Moves the start of the log from `start` to `position`, but not past an event that a webhook endpoint has yet to copy.
+-- An event that has a delivery stays in the table until webhooks/delete_events.sql deletes it. Returns how many expired.
+-- read.sql explains the form of the tenant's range.
+with last as (
+    select position, id, logged_at from event_log
+    where position > {start} and position <= least({position}, (
+        select min(uncopied.position) - 1
+        from webhook_endpoints e, lateral (
+            select l.position from event_log l
+            where (l.tenant, l.position) > (e.tenant, greatest(e.position, {start})) and l.tenant <= e.tenant
+            order by l.tenant, l.position limit 1
+        ) uncopied
+        where e.deleted_at is null
+    ))
+    order by position desc limit 1
+), deleted as (
+    delete from event_log l
+    where l.position > {start} and l.position <= (select position from last)
+      and not exists (select from webhook_deliveries d where d.event_id = l.id and d.position = l.position offset 0)
+), moved as (
+    update event_log_start set position = last.position, id = last.id, logged_at = last.logged_at from last
+)
+select coalesce((select position - {start} from last), 0)

@@ -1,0 +1,1 @@
+drop index concurrently if exists webhook_deliveries_parked;
