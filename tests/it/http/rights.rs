@@ -335,6 +335,9 @@ impl Route {
             "rejudge-batches/{id}/items:cancel" => "rejudge_batches set is_shadow = true",
             "verifications/{id}:stop" => "verifications set finished_at = null",
             "dead-letters:dismiss" => "dead_letters set generation = 1",
+            "/v1/submissions/{id}:cancel" => {
+                "submissions set verdict_generation = null, verdict = null, counted_verdict = null, judged_at = null"
+            }
             path if path.ends_with(":exclude") => "submissions set state = 'judged', generation = 1",
             path if path.ends_with(":include") => {
                 "submissions set state = 'judged', generation = 1, excluded_at = judged_at"

@@ -38,7 +38,8 @@ async fn the_imported_verdict_counts_until_there_is_a_live_one() {
 
     database.judged(resent("second"), "Accepted").await;
     assert_eq!(database.row(COUNTED).await, "2 1");
-    let undone = json_of(&database, &["submissions", "undo-import", "--json", report["run"].as_str().unwrap()]).0;
+    let run = report["run"].as_str().unwrap();
+    let undone = json_of(&database, &["submissions", "undo-import", "--json", "--confirm", run]).0;
     assert_eq!((&undone["removed"], &*database.row(COUNTED).await), (&json!(1), "2 1"));
     assert_consistent(&database).await;
 }
