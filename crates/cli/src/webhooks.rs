@@ -21,6 +21,7 @@ use judge_relay_store::events::webhooks::deliveries::{
 use judge_relay_store::events::webhooks::endpoints::{self, WebhookEndpoint, WebhookSettings};
 use uuid::Uuid;
 
+use super::confirmation::Confirmation;
 use super::lanes::{Cap, cap};
 use super::operation::{self, CommandOutput, Operation, table, time};
 use super::values;
@@ -55,13 +56,8 @@ enum Verb {
     Delete {
         #[command(flatten)]
         endpoint: Name,
-        /// Show what would be deleted, without deleting it.
-        #[arg(long)]
-        dry_run: bool,
-        /// Confirm that you want to delete the endpoint. This can't be undone. Without this option, the command shows a
-        /// preview and fails.
-        #[arg(long, conflicts_with = "dry_run")]
-        confirm: bool,
+        #[command(flatten)]
+        confirmation: Confirmation,
     },
     /// Resume sending, starting with the oldest pending delivery.
     ///
@@ -109,17 +105,13 @@ enum Verb {
     },
     /// Stop sending pending or parked deliveries.
     ///
-    /// You must specify at least one condition. You can still resend a discarded delivery until its event is older than
+    /// You must specify at least one condition. A discarded delivery is deleted as soon as its event is older than
     /// JUDGE_RELAY_KEEP_EVENTS_DAYS.
     Discard {
         #[command(flatten)]
         selection: Selection,
-        /// Count the matching deliveries, up to 100,000, without discarding them.
-        #[arg(long)]
-        dry_run: bool,
-        /// Confirm that you want to discard the deliveries. Without this option, the command shows a preview and fails.
-        #[arg(long, conflicts_with = "dry_run")]
-        confirm: bool,
+        #[command(flatten)]
+        confirmation: Confirmation,
     },
 }
 
@@ -222,12 +214,12 @@ async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
         Verb::Set(given) => {
             show(&webhooks::update(session, &policy()?, &given.endpoint.name, given.settings().into()).await?)
         }
-        Verb::Delete { endpoint: Name { name }, confirm: true, .. } => {
+        Verb::Delete { endpoint: Name { name }, confirmation } if confirmation.is_given() => {
             CommandOutput::of(&webhooks::delete(session, name).await?, format!("Deleted {name}."), true)
         }
-        Verb::Delete { endpoint: Name { name }, dry_run, .. } => {
+        Verb::Delete { endpoint: Name { name }, confirmation } => {
             let endpoint = webhooks::find(session, name).await?;
-            CommandOutput::of(&endpoint, deletion_preview(&endpoint), *dry_run)
+            confirmation.ask(CommandOutput::of(&endpoint, deletion_preview(&endpoint), true))
         }
         Verb::Enable(Name { name }) => show(&webhooks::enable(session, name).await?),
         Verb::Disable(Name { name }) => show(&webhooks::disable(session, name).await?),
@@ -242,17 +234,13 @@ async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
             list_deliveries(&webhooks::deliveries(session, name, &filter, *before, *limit, events.details_bytes).await?)
         }
         Verb::Repeat { selection, dry_run } => repeat(session, selection, *dry_run).await?,
-        Verb::Discard { selection, confirm: true, .. } => {
+        Verb::Discard { selection, confirmation } if confirmation.is_given() => {
             let total = change_all(session, DeliveryChange::Discard, selection, false).await?;
             CommandOutput::of(&total, format!("Discarded deliveries: {}", total.count), selection.is_met_by(&total))
         }
-        Verb::Discard { selection, dry_run, .. } => {
+        Verb::Discard { selection, confirmation } => {
             let total = change_all(session, DeliveryChange::Discard, selection, true).await?;
-            let text = format!(
-                "Deliveries to be discarded: {}\n\nNothing was discarded. To discard them, use --confirm.",
-                total.count
-            );
-            CommandOutput::of(&total, text, *dry_run && selection.is_met_by(&total))
+            confirmation.ask(CommandOutput::of(&total, format!("Deliveries to be discarded: {}", total.count), true))
         }
     })
 }
@@ -277,8 +265,7 @@ async fn test(session: Session<'_>, name: &str) -> Outcome<CommandOutput> {
 fn deletion_preview(WebhookEndpoint { name, url, pending, parked, .. }: &WebhookEndpoint) -> String {
     format!(
         "To be deleted: the endpoint {name} at {}, with its secrets and deliveries.\n\
-         Events that it would never receive: {pending} pending, {parked} parked.\n\n\
-         Nothing was deleted. To delete the endpoint, use --confirm.",
+         Events that it would never receive: {pending} pending, {parked} parked.",
         visible::line(url)
     )
 }
