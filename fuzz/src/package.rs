@@ -81,7 +81,8 @@ pub fn downloaded(package: &Package) -> Vec<u8> {
 pub fn check_download(package: &Package) {
     let again = uploaded(&downloaded(package), &UploadOptions::default(), &Bounds::default()).expect("our own zip");
     assert_eq!(again.definition, package.definition);
-    assert_eq!(Details { options: package.details.options.clone(), ..again.details }, package.details);
+    let Details { options, stated, .. } = package.details.clone();
+    assert_eq!(Details { options, stated, ..again.details }, package.details);
 }
 
 pub fn content(package: &Package, hash: FileHash) -> Vec<u8> {

@@ -23,7 +23,7 @@ class Site(Installation):
         super().setUp()
         self.variables["MYSQL_OPTIONS"] = f"{self.folder}/my.cnf"
         self.start_mariadb()
-        self.relay.upload_problem("sum", [("1 2", "3")])
+        self.relay.upload_problem("sum", [("1 2", "3")], keep_options=False)
 
     def start_mariadb(self) -> None:
         data = self.folder / "mariadb"

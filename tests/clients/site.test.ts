@@ -58,7 +58,7 @@ test("a rejudge starts once per key", { timeout: 120_000 }, async ({ signal }) =
     assert.equal((await relay.waitForVerdict(id)).verdict, "wrong_answer");
   }
 
-  const version = await relay.uploadProblem(problem_id, [["14", "42"]], { keep_options: true });
+  const version = await relay.uploadProblem(problem_id, [["14", "42"]]);
   const outdated = { problem_id, outdated: true };
   const batch = await relay.rejudgeBatch(version.id, outdated);
   while ((await relay.submission(id, { wait: 1 })).verdict !== "accepted") signal.throwIfAborted();

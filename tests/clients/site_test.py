@@ -54,7 +54,7 @@ class Site(unittest.TestCase):
             self.assertEqual(RELAY.rejudge("python-appeal", made, priority="high")["generation"], 2)
             self.assertEqual(RELAY.wait_for_verdict(made)["verdict"], "wrong_answer")
 
-        version = RELAY.upload_problem(problem, [("14", "42")], keep_options=True)
+        version = RELAY.upload_problem(problem, [("14", "42")])
         outdated = {"problem_id": problem, "outdated": True}
         batch = RELAY.rejudge_batch(version["id"], outdated)
         deadline = time.monotonic() + 120

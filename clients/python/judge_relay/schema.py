@@ -855,6 +855,7 @@ class UploadedProblem(ProblemVersion):
     changed_files: NotRequired[list[ChangedFile]]
     changes: list[ProblemChange]
     dry_run: bool
+    kept_options: list[str]
     outdated_verdicts: NotRequired[Count | None]
     warnings: list[str]
 

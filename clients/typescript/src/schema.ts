@@ -1201,6 +1201,7 @@ export interface components {
             changed_files?: components["schemas"]["ChangedFile"][];
             changes: components["schemas"]["ProblemChange"][];
             dry_run: boolean;
+            kept_options: string[];
             outdated_verdicts?: components["schemas"]["Count"] | null;
             warnings: string[];
         };

@@ -16,7 +16,7 @@ pub struct Signs {
     quitp: bool,
     /// Also Hydro's `score(N)`.
     pc: bool,
-    score_file: bool,
+    pub score_file: bool,
 }
 
 impl Signs {

@@ -6,8 +6,7 @@ use std::ops::RangeInclusive;
 use judge_relay_judging::problem::graders::Folders;
 use judge_relay_judging::problem::scoring::Group;
 use judge_relay_judging::problem::{
-    CheckerPoints, Details, Layout, Limits, MEMORY_MIB, NamedFiles, OUTPUT_MIB, Policy, TIME_MS, TimeRule,
-    UploadOptions,
+    CheckerPoints, Details, Limits, MEMORY_MIB, NamedFiles, OUTPUT_MIB, Policy, TIME_MS, TimeRule, UploadOptions,
 };
 
 use crate::included::ByLanguage;
@@ -62,8 +61,8 @@ pub struct Draft {
     pub omits_online_judge: bool,
     /// For a download: the names that the author gave to the checker and the interactor.
     pub jury_files: Vec<String>,
-    /// Stored as an option, if the same files could also be read as pairs.
-    pub pinned_layout: Option<Layout>,
+    /// The files are plain pairs, which no other judge's tools have checked.
+    pub is_pairs: bool,
 }
 
 pub struct Case {
@@ -156,11 +155,6 @@ impl Limit {
     }
 }
 
-/// Fails as an upload with this time limit would.
-pub fn check_time(stated: &Stated) -> Result<(), Error> {
-    TIME.choose(None, Some(stated), &mut Vec::new()).map(drop)
-}
-
 impl Draft {
     pub fn details(&self, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Details, Error> {
         let options = context.options;
@@ -184,7 +178,8 @@ impl Draft {
             has_full_feedback: !self.included.is_empty() && self.has_full_feedback,
             jury_files: Vec::new(),
             has_samples_first: self.puts_samples_first(context),
-            options: Some(UploadOptions { layout: options.layout.or(self.pinned_layout), ..options.clone() }.given()),
+            options: Some(options.given()),
+            stated: BTreeMap::new(),
         })
     }
 
@@ -245,20 +240,9 @@ impl Draft {
     }
 
     /// The output limit, once the size of the answers is known: a default grows with them.
-    pub fn output_for(
-        &self,
-        limit_mib: u32,
-        largest_answer: u64,
-        options: &UploadOptions,
-        warnings: &mut Vec<String>,
-    ) -> u32 {
+    pub fn output_for(&self, limit_mib: u32, largest_answer: u64, options: &UploadOptions) -> u32 {
         let ample = u32::try_from((largest_answer * 2).div_ceil(1 << 20)).unwrap_or(u32::MAX).min(*OUTPUT_MIB.end());
         let is_default = options.output_limit_mib.is_none() && self.output.is_none();
-        let limit_mib = if is_default { limit_mib.max(ample) } else { limit_mib };
-        if largest_answer > u64::from(limit_mib) << 20 {
-            warnings
-                .push(format!("an answer has {largest_answer} bytes, more than the output limit of {limit_mib} MiB"));
-        }
-        limit_mib
+        if is_default { limit_mib.max(ample) } else { limit_mib }
     }
 }

@@ -14,7 +14,7 @@ use crate::text::{DataConverter, Utf8Check};
 use crate::tree::{Tree, unreadable};
 use crate::{Bounds, Error, some_of};
 
-const CHUNK_BYTES: usize = 64 << 10;
+pub const CHUNK_BYTES: usize = 64 << 10;
 
 pub struct Data {
     pub hash: FileHash,
@@ -37,7 +37,6 @@ pub fn write(
     spool: &mut Spool,
     warnings: &mut Vec<String>,
 ) -> Result<Data, Error> {
-    check_sizes(tree, cases, bounds)?;
     // The default level takes several times as long. It is for data that would not fit otherwise.
     for level in [Compression::fast(), Compression::default()] {
         let mut packer = Packer::new(spool.begin()?, level, keeps_bytes);
@@ -92,7 +91,7 @@ impl Data {
 }
 
 /// No file gives more than its stated size, so a zip bomb is refused before it is unpacked.
-fn check_sizes(tree: &Tree, cases: &[Case], bounds: &Bounds) -> Result<(), Error> {
+pub fn check_sizes(tree: &Tree, cases: &[Case], bounds: &Bounds) -> Result<(), Error> {
     let mut total = 0;
     for path in cases.iter().flat_map(|case| std::iter::once(&case.input).chain(&case.answer)) {
         let size = tree.size(path);
@@ -107,6 +106,13 @@ fn check_sizes(tree: &Tree, cases: &[Case], bounds: &Bounds) -> Result<(), Error
         return Err(too_large(&problem));
     }
     Ok(())
+}
+
+/// Only the last chunk of a file is shorter than [`CHUNK_BYTES`].
+pub fn next_chunk(reader: &mut impl Read, path: &str) -> Result<Vec<u8>, Error> {
+    let mut chunk = Vec::with_capacity(CHUNK_BYTES);
+    reader.take(CHUNK_BYTES as u64).read_to_end(&mut chunk).map_err(|error| unreadable(path, error))?;
+    Ok(chunk)
 }
 
 /// Writes a zip.
@@ -160,12 +166,7 @@ impl<W: Write> Packer<W> {
         let entry = self.zip.new_file(name).compression_method(CompressionMethod::DEFLATE);
         let (mut entry, config) = entry.start().map_err(io::Error::other)?;
         let mut writer = config.wrap(DeflateEncoder::new(&mut entry, self.level));
-        let mut next_chunk = || {
-            let mut chunk = Vec::with_capacity(CHUNK_BYTES);
-            let read = reader.by_ref().take(CHUNK_BYTES as u64).read_to_end(&mut chunk);
-            read.map(|_| chunk).map_err(|error| unreadable(path, error))
-        };
-        let mut chunk = next_chunk()?;
+        let mut chunk = next_chunk(&mut reader, path)?;
         let mut converter = DataConverter::for_file(&chunk).filter(|_| !self.keeps_bytes);
         // The compressor's output depends on the sizes of its writes, which must not depend on what was converted.
         let mut pending = Vec::new();
@@ -188,7 +189,7 @@ impl<W: Write> Packer<W> {
             if is_last {
                 break;
             }
-            chunk = next_chunk()?;
+            chunk = next_chunk(&mut reader, path)?;
         }
         let is_text = converter.is_some() && utf_8.has_passed();
         if !self.keeps_bytes && !is_text {

@@ -28,6 +28,9 @@ pub struct Rules {
     pub signs: Signs,
     /// As in [`Details::jury_files`](judge_relay_judging::problem::Details::jury_files).
     pub file_names: Vec<String>,
+    /// Whether the options replace a checker or interactor of the files.
+    pub replaces_program: bool,
+    pub replaces_arguments: bool,
 }
 
 impl Rules {
@@ -138,6 +141,10 @@ pub fn read(
     let way = choose(&draft.way, context.options)?;
     let arguments = arguments(draft, &way, context.options, warnings)?;
     let case_arguments = case_arguments(draft, &way, &arguments, context.options, warnings)?;
+    let is_chosen =
+        |own: &&Jury| way.programs().iter().any(|jury| tree.find(&jury.source.path) == tree.find(&own.source.path));
+    let replaces_program = !draft.way.programs().iter().all(is_chosen);
+    let replaces_arguments = arguments != draft.arguments;
     let of_package = draft.folders.as_ref().filter(|_| context.options.points.is_none());
     let grader = of_package.and_then(|folders| folders.grader.clone());
     let grader = grader.map(|source| Jury { source, convention: Some(Convention::Icpc) });
@@ -175,7 +182,16 @@ pub fn read(
     let read_grader = |grader: Jury| grader.read(tree, Vec::new(), context, &mut Signs::default(), spool, warnings);
     let grader = grader.map(read_grader).transpose()?;
     let folders = of_package.map(|folders| folders.with_grader(grader));
-    Ok(Rules { judging, after_interactor, case_arguments, folders, signs, file_names })
+    Ok(Rules {
+        judging,
+        after_interactor,
+        case_arguments,
+        folders,
+        signs,
+        file_names,
+        replaces_program,
+        replaces_arguments,
+    })
 }
 
 fn check_passes(passes: Option<u32>, judging: &Judging) -> Result<(), Error> {
@@ -237,6 +253,18 @@ pub fn warning_of_shares(definition: &Definition) -> Option<String> {
     })
 }
 
+/// No program can pass a comparison with an answer that it may not print. With a checker, it's only a warning.
+pub fn check_answer_size(judging: &Judging, bytes: u64, limit_mib: u32) -> Result<Option<String>, Error> {
+    if bytes <= u64::from(limit_mib) << 20 {
+        return Ok(None);
+    }
+    let finding = format!("an answer has {bytes} bytes, more than the output limit of {limit_mib} MiB");
+    if judging.jury_program().is_none() {
+        refuse!("{finding}; raise the limit with the option output_limit_mib, or use a smaller case");
+    }
+    Ok(Some(finding))
+}
+
 /// A warning if an exact comparison meets answers that look rounded.
 pub fn warning_of_decimals(tree: &Tree, draft: &Draft, judging: &Judging) -> Option<String> {
     match judging {
@@ -273,7 +301,9 @@ fn choose(own: &Way, options: &UploadOptions) -> Result<Way, Error> {
             checker.convention = checker.convention.or(Some(Convention::Cms));
         }
         // A checker that was found beside pairs follows the interactor of the options.
-        (Way::Checker(found), None) if found.convention.is_none() => checker = Some(found.clone()),
+        (Way::Checker(found), None) if found.convention.is_none() && options.comparison.is_none() => {
+            checker = Some(found.clone())
+        }
         _ => {}
     }
     let interactor = options.interactor.as_ref().map(jury);

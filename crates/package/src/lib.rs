@@ -8,6 +8,7 @@ mod flat_zip;
 mod groups;
 mod included;
 mod judging;
+mod kept_options;
 mod languages;
 mod layouts;
 pub mod line_markers;
@@ -21,6 +22,8 @@ mod spool;
 pub mod stored_zip;
 mod text;
 mod tree;
+mod unknown_keys;
+mod unusable_data;
 mod xml;
 mod yaml;
 
@@ -30,14 +33,16 @@ use std::path::PathBuf;
 
 use judge_relay_judging::job::Feature;
 use judge_relay_judging::problem::scoring::GroupRule;
-use judge_relay_judging::problem::{CASES_MAX, CheckerPoints, Definition, Details, UploadOptions};
+use judge_relay_judging::problem::{CASES_MAX, CheckerPoints, Definition, Details, Layout, UploadOptions};
 
 pub use self::archive::{Archive, pack};
 pub use self::destination::Destination;
 use self::draft::Draft;
+pub use self::kept_options::option_text;
 pub use self::layouts::download::write_zip;
 pub use self::layouts::pairs::natural_order;
-pub use self::options::{check_options, check_scaled_times, time_percent};
+pub use self::options::{check_scaled_times, check_values, time_percent};
+pub use self::solutions::EXPECTATIONS_FILE;
 pub use self::spool::PackageFile;
 use self::spool::Spool;
 pub use self::text::{as_test_data, decode as decode_source, decode_unless_utf_8};
@@ -77,6 +82,8 @@ pub struct Package {
     pub files: Vec<PackageFile>,
     /// What the uploader should know: defaults that were taken, data that was converted, files that are not used.
     pub warnings: Vec<String>,
+    /// The options that it has inherited from the current version.
+    pub kept: UploadOptions,
     content: File,
 }
 
@@ -122,7 +129,10 @@ fn unsupported(place: &str, feature: &str) -> Error {
 /// The circumstances of one upload.
 #[derive(Clone, Copy)]
 struct Context<'a> {
+    /// The given options and the kept ones.
     options: &'a UploadOptions,
+    /// Only the options of this upload. No others can override a rejection.
+    given: &'a UploadOptions,
     bounds: &'a Bounds,
     destination: &'a Destination,
 }
@@ -134,14 +144,17 @@ impl Context<'_> {
 }
 
 /// Reads and checks a problem. All that can be refused without the test data is refused before that is packed.
-pub fn read(
-    input: Input,
-    options: &UploadOptions,
-    bounds: &Bounds,
-    destination: &Destination,
-) -> Result<Package, Error> {
-    check_options(options)?;
-    layouts::read(&Tree::open(input)?, Context { options, bounds, destination })
+pub fn read(input: Input, given: &UploadOptions, bounds: &Bounds, destination: &Destination) -> Result<Package, Error> {
+    let tree = Tree::open(input)?;
+    // A download already contains the effect of every option.
+    let is_download = given.layout != Some(Layout::Pairs) && layouts::download::is_among(&tree);
+    let kept = if is_download { UploadOptions::default() } else { destination.kept.clone() };
+    let options = &kept_options::merged(given, &kept);
+    let context = Context { options, given, bounds, destination };
+    match options::check_options(options).and_then(|()| layouts::read(&tree, context)) {
+        Ok(package) => Ok(Package { kept, ..package }),
+        Err(error) => Err(kept_options::explain(error, &kept)),
+    }
 }
 
 /// Completes what the files say with the options and the defaults, and packs the files.
@@ -155,6 +168,8 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
     let (time_ms, time_percent) = draft.time(options, &mut warnings)?;
     let mut limits = draft.limits(time_ms, options, &mut warnings)?;
     let rules = judging::read(tree, &draft, context, &mut spool, &mut warnings)?;
+    details.stated = kept_options::stated(tree, &draft);
+    kept_options::check(&details.stated, &rules, context)?;
     details.jury_files = if draft.is_download && !options.states_judging() {
         draft.jury_files.clone()
     } else {
@@ -169,13 +184,18 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
     let (solutions, skipped_solutions) =
         solutions::read(tree, &draft.solutions, !groups.is_empty(), context, &mut spool)?;
     let keeps_bytes = options.keep_bytes.unwrap_or(draft.is_download);
-    let included = included::read(tree, &draft, keeps_bytes, &mut spool, &mut warnings)?;
+    flat_zip::check_sizes(tree, &draft.cases, bounds)?;
+    if !context.given.keep_bytes.unwrap_or(draft.is_download) {
+        unusable_data::check(tree, &draft)?;
+    }
+    let included = included::read(tree, &draft, keeps_bytes, &mut spool)?;
     if rules.judging.processes().is_some() {
         included::pipe_arguments::check(tree, &draft, &mut warnings)?;
     }
     let data = flat_zip::write(tree, &draft.cases, keeps_bytes, bounds, &mut spool, &mut warnings)?;
     warnings.extend(judging::warning_of_decimals(tree, &draft, &rules.judging));
-    limits.output_mib = draft.output_for(limits.output_mib, data.largest_answer, options, &mut warnings);
+    limits.output_mib = draft.output_for(limits.output_mib, data.largest_answer, options);
+    warnings.extend(judging::check_answer_size(&rules.judging, data.largest_answer, limits.output_mib)?);
     let definition = Definition {
         limits,
         time_percent,
@@ -205,7 +225,7 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
         refuse!("a name in the settings or the options has the character U+0000; remove it");
     }
     let (content, files) = spool.finish();
-    Ok(Package { definition, details, files, warnings, content })
+    Ok(Package { definition, details, files, warnings, kept: UploadOptions::default(), content })
 }
 
 /// `numbers` says whether the package expects them from its validator.

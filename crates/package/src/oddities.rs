@@ -8,31 +8,14 @@ const MINUS_SIGN: char = '\u{2212}';
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Oddity {
-    /// Git LFS or git-annex keeps the content elsewhere.
-    Pointer,
-    RichText,
     LoneReturn,
     /// A character that looks like one of ASCII, or like nothing.
     LookAlike(char),
 }
 
 impl Oddity {
-    /// What the start of a file shows.
-    pub fn of_start(start: &[u8]) -> Option<Oddity> {
-        if start.starts_with(b"version https://git-lfs.github.com/spec/") || start.starts_with(b"/annex/objects/") {
-            Some(Oddity::Pointer)
-        } else {
-            start.starts_with(br"{\rtf").then_some(Oddity::RichText)
-        }
-    }
-
     fn warning(self, files: &str) -> String {
         match self {
-            Oddity::Pointer => format!(
-                "these files are pointers of Git LFS or git-annex, without the data: {files}; fetch it, for example \
-                 with `git lfs pull`"
-            ),
-            Oddity::RichText => format!("these files are rich text (RTF): {files}; save them as plain text"),
             Oddity::LoneReturn => format!(
                 "these files have CR without LF, which few programs take for a line end: {files}; save them with LF, \
                  or confirm them with the option keep_bytes"
@@ -59,8 +42,6 @@ fn is_look_alike(character: char) -> bool {
 /// Searches one text, part by part.
 #[derive(Default)]
 pub struct Search {
-    has_begun: bool,
-    of_start: Option<Oddity>,
     ends_with_return: bool,
     has_lone_return: bool,
     look_alike: Option<char>,
@@ -70,9 +51,6 @@ pub struct Search {
 
 impl Search {
     pub fn feed(&mut self, text: &str) {
-        if !std::mem::replace(&mut self.has_begun, true) {
-            self.of_start = Oddity::of_start(text.as_bytes());
-        }
         if !self.ends_with_return && text.is_ascii() && !text.contains('\r') {
             return;
         }
@@ -90,7 +68,7 @@ impl Search {
     pub fn finish(self) -> impl Iterator<Item = Oddity> {
         let look_alike = self.look_alike.filter(|character| *character == MINUS_SIGN || !self.has_other_unicode);
         let lone_return = self.has_lone_return.then_some(Oddity::LoneReturn);
-        [self.of_start, lone_return, look_alike.map(Oddity::LookAlike)].into_iter().flatten()
+        [lone_return, look_alike.map(Oddity::LookAlike)].into_iter().flatten()
     }
 }
 

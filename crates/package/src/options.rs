@@ -18,8 +18,8 @@ const FACTORS_MAX: usize = 32;
 const ARGUMENTS_MAX: usize = 32;
 const ARGUMENTS_BYTES_MAX: usize = 1024;
 
-/// [`read`](crate::read) calls this too. Call it earlier to refuse an upload before its transfer.
-pub fn check_options(options: &UploadOptions) -> Result<(), Error> {
+/// Checks each option by itself. [`read`](crate::read) does this too, but calling it earlier saves a transfer.
+pub fn check_values(options: &UploadOptions) -> Result<(), Error> {
     let check = |name: &str, value: Option<u32>, range: RangeInclusive<u32>| match value {
         Some(value) if !range.contains(&value) => {
             refuse!("the option {name} must be from {} to {}, not {value}", range.start(), range.end())
@@ -46,7 +46,12 @@ pub fn check_options(options: &UploadOptions) -> Result<(), Error> {
     if !options.submission_name.as_deref().is_none_or(is_word) {
         refuse!("the option submission_name must be 1 to 64 letters, digits, _ and -, without an extension");
     }
-    check_arguments(&arguments(options).unwrap_or_default())?;
+    check_arguments(&arguments(options).unwrap_or_default())
+}
+
+/// Also checks how the options combine, so they have to include the kept ones.
+pub fn check_options(options: &UploadOptions) -> Result<(), Error> {
+    check_values(options)?;
     let has_program = options.checker.is_some() || options.interactor.is_some();
     if has_program && options.comparison.is_some() {
         refuse!("give only one of the two: the option comparison, or a checker or interactor");

@@ -21,10 +21,11 @@ pub const HEADERS: [&str; 6] = ["h", "hh", "hpp", "hxx", "h++", "inc"];
 const OTHER_SOURCES: [&str; 9] = ["d", "dpr", "hs", "jar", "ml", "pl", "py2", "scala", "sh"];
 
 /// For a checker with its headers; `testlib.h` has a fifth of it.
-const SOURCE_BYTES_MAX: usize = 1 << 20;
+pub const SOURCE_BYTES_MAX: usize = 1 << 20;
 /// Decoding and pasting may have made a stored source longer.
 const RESTORED_BYTES_MAX: usize = 3 * SOURCE_BYTES_MAX;
 const HEADERS_MAX: usize = 64;
+const STANDARD_OPTION: &str = "version";
 /// A source with this has testlib.h pasted in.
 const TESTLIB_GUARD: &str = "#define _TESTLIB_H_";
 /// The usual testlib.h has none of these.
@@ -59,11 +60,13 @@ pub struct Source {
     pub stored: Option<Program>,
     /// Preprocessor lines that go in front of a C or C++ source.
     pub macros: String,
+    /// The standard that a C or C++ source is compiled with, such as `c++11`.
+    pub standard: Option<String>,
 }
 
 impl Source {
     pub fn at(path: impl Into<String>) -> Source {
-        Source { path: path.into(), stored: None, macros: String::new() }
+        Source { path: path.into(), stored: None, macros: String::new(), standard: None }
     }
 
     pub fn restore(&self, tree: &Tree, spool: &mut Spool) -> Result<Option<Program>, Error> {
@@ -88,8 +91,8 @@ pub fn options_for(tree: &Tree, path: &str, language: &str, source: &str) -> Res
         _ if source.contains('\0') => return Err("it is not a text file"),
         "python" if source.lines().next().is_some_and(|line| line.contains("python2")) => return Err("it is Python 2"),
         "java" if declares_class() => Some(("className", class)),
-        "c" if tree.is_icpc_package() => Some(("version", "gnu17")),
-        "cpp" if tree.is_icpc_package() => Some(("version", "gnu++20")),
+        "c" if tree.is_icpc_package() => Some((STANDARD_OPTION, "gnu17")),
+        "cpp" if tree.is_icpc_package() => Some((STANDARD_OPTION, "gnu++20")),
         "rust" if tree.is_icpc_package() => Some(("edition", "2021")),
         _ => None,
     };
@@ -141,17 +144,20 @@ pub fn jury_program(
              with its extension"
         );
     };
-    let source = if matches!(language, "c" | "cpp") {
+    let text = if matches!(language, "c" | "cpp") {
         as_stored(source.macros.clone() + &paster.paste(&found)?, context)
     } else {
         paster.read(&found, language)?
     };
-    let mut options = match options_for(tree, &found, language, &source) {
+    let mut options = match options_for(tree, &found, language, &text) {
         Ok(options) => options,
         Err(why) => refuse!("the checker or interactor {path} is not supported: {why}"),
     };
+    // A compiler ignores the standard of the other language.
+    let standard = source.standard.as_deref().filter(|name| name.contains("++") == (language == "cpp"));
+    options.extend(standard.map(|name| (STANDARD_OPTION.to_owned(), Value::from(name))));
     let mut headers = paster.seen.iter().chain(&paster.missing);
-    let testlib = Testlib::of(&source, headers.any(|header| split_folder(header).1 == "testlib.h"));
+    let testlib = Testlib::of(&text, headers.any(|header| split_folder(header).1 == "testlib.h"));
     if paster.missing.remove("testlib.h") {
         options.insert("testlib".to_owned(), Value::Bool(true));
         warnings.push(format!(
@@ -163,7 +169,7 @@ pub fn jury_program(
         let missing = crate::some_of(paster.missing.iter().map(String::as_str));
         warnings.push(format!("{path} includes {missing}, which is not among the files; the compiler must have it"));
     }
-    Ok((Program { language: language.to_owned(), options, source: spool.add(&source)? }, testlib))
+    Ok((Program { language: language.to_owned(), options, source: spool.add(&text)? }, testlib))
 }
 
 /// Keeps a source without line markers if the current version has it so. The same files then add no version.

@@ -13,6 +13,8 @@ use crate::tree::{Tree, split_extension};
 use crate::{Context, Error, programs, refuse};
 
 pub const FOLDER: &str = "submissions/";
+/// It's listed among the skipped solutions if it changes what's expected of them.
+pub const EXPECTATIONS_FILE: &str = "submissions.yaml";
 
 const SOLUTIONS_MAX: usize = 500;
 const NO_VERDICT: &str = "its folder names no verdict";
@@ -65,12 +67,12 @@ pub fn in_folders(tree: &Tree) -> Result<Vec<Candidate>, Error> {
             (Ok(label), _) => Candidate::Folder { folder: format!("{FOLDER}{name}/"), name, label, stored: None },
         });
     }
-    let settings = format!("{FOLDER}submissions.yaml");
+    let settings = format!("{FOLDER}{EXPECTATIONS_FILE}");
     if tree.has(&settings) {
         let text = tree.text(&settings, 1 << 20)?;
         if EXPECTATIONS.iter().any(|key| text.contains(&format!("{key}:"))) {
             let reason = "its expectations are not checked; only the folders count";
-            candidates.push(Candidate::skipped("submissions.yaml".to_owned(), reason));
+            candidates.push(Candidate::skipped(EXPECTATIONS_FILE.to_owned(), reason));
         }
     }
     Ok(candidates)

@@ -130,13 +130,6 @@ impl Settings {
     }
 }
 
-/// Warns of the keys that [`Settings::finish`] has returned.
-pub fn warn_of_unknown(keys: &[String], warnings: &mut Vec<String>) {
-    if !keys.is_empty() {
-        warnings.push(format!("these keys have no effect: {}", crate::some_of(keys.iter().map(String::as_str))));
-    }
-}
-
 type Events<'a> = Parser<'a, StrInput<'a>>;
 
 /// `repeated` gets the keys that are there twice with different values. If it is `None`, any repeated key is an error.

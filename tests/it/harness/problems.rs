@@ -44,7 +44,8 @@ pub async fn upload_zip(
     let mut file = tempfile::tempfile().unwrap();
     file.write_all(zip).unwrap();
     let session = Session { pool, tenant, by: "the test", store_limit: PATIENCE };
-    Upload::begin(session, problem_id, options)?.finish(session, Input::Uploaded(file), 256 << 20, ()).await
+    let upload = Upload::begin(session, problem_id, options)?.keep_options(false);
+    upload.finish(session, Input::Uploaded(file), 256 << 20, ()).await
 }
 
 /// Uploads these inputs and answers with the default options. `current.id` and `current.version` name the version.
@@ -52,10 +53,11 @@ pub async fn upload_pairs(pool: &Pool, tenant: &str, problem_id: &str, cases: &[
     upload_zip(pool, tenant, problem_id, &zip_of_pairs(cases), UploadOptions::default()).await.unwrap()
 }
 
-/// Uploads these inputs and answers with `problems upload` and these options.
+/// Uploads these inputs and answers with `problems upload` and only these options.
 pub fn upload_by_command(database: &TestDatabase, problem_id: &str, cases: &[(&str, &str)], options: &[&str]) {
     let zip = tempfile::NamedTempFile::with_suffix(".zip").unwrap();
     std::fs::write(&zip, zip_of_pairs(cases)).unwrap();
-    let output = run(database, &[&["problems", "upload", problem_id, zip.path().to_str().unwrap()], options].concat());
+    let upload = ["problems", "upload", problem_id, zip.path().to_str().unwrap(), "--keep-options=false"];
+    let output = run(database, &[&upload, options].concat());
     assert!(output.status.success(), "{output:?}");
 }

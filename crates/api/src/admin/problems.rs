@@ -2,7 +2,6 @@
 
 use actix_web::{HttpResponse, web};
 use judge_relay_judging::problem::UploadOptions;
-use judge_relay_operations::problems::previous_options;
 use judge_relay_operations::problems::report::{self, ProblemList, ProblemReport};
 use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem};
 use utoipa::ToSchema;
@@ -100,7 +99,8 @@ query! {
 query! {
     /// The parameters of an upload that say nothing about the problem.
     pub struct UploadMode {
-        /// Use the current version's values for any options that you leave out.
+        /// Use the current version's values for any options that you leave out. The default is true. A downloaded
+        /// version doesn't inherit any.
         keep_options: Option<bool> = boolean(),
         /// Report the warnings and changes without storing anything.
         dry_run: Option<bool> = boolean(),
@@ -135,12 +135,11 @@ pub async fn upload(
 ) -> Reply {
     let session = call.session();
     let receive = async {
-        let (mut options, mode) = query.read()?;
+        let (options, mode) = query.read()?;
         super::known_tenant(&call).await?;
-        if mode.keep_options == Some(true) {
-            options = previous_options::keep(session, &id, options).await?;
-        }
-        let upload = Upload::begin(session, &id, options)?.dry_run(mode.dry_run == Some(true));
+        let upload = Upload::begin(session, &id, options)?
+            .keep_options(mode.keep_options != Some(false))
+            .dry_run(mode.dry_run == Some(true));
         let slot = call.api.uploads.take(call.tenant()).ok_or(ApiError::TooManyUploads)?;
         Ok::<_, ApiError>((upload, spooled_body::receive(&call.api, &call.request, &mut body).await?, slot))
     };

@@ -40,11 +40,11 @@ enum Verb {
     /// You can upload an ICPC, Polygon, Hydro, CMS or IOI package, or plain pairs of files, such as 1.in with 1.out or
     /// 1.ans. Uploading the same content with the same options again doesn't change anything.
     ///
-    /// Options override the package's settings. They don't carry over from the previous version unless you use
-    /// --keep-options.
+    /// Options override the package's settings. They carry over from the previous version unless you pass
+    /// --keep-options=false.
     ///
-    /// If a judger is running, it compiles the checker or interactor after the upload. A failure to compile is reported
-    /// as a warning.
+    /// If a judger is running, it compiles the checker or interactor after the upload. If that fails, the command exits
+    /// with 1, but the version stays stored.
     #[command(visible_alias = "create")]
     Upload(Box<upload::Arguments>),
     /// List the problems with their current versions.

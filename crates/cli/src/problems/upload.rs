@@ -8,12 +8,11 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use judge_relay_base::visible;
 use judge_relay_judging::problem::{CheckerPoints, Convention, Layout, Policy, UploadOptions};
 use judge_relay_operations::common::shell;
-use judge_relay_operations::problems::previous_options;
 use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem, WHOLE_UPLOAD};
 use judge_relay_operations::{OperationError, Outcome, Session};
 
 use super::report::{describe, describe_changes, offer_comparison};
-use super::verify::compile_checker;
+use super::verify::{Compilation, compile_checker};
 use crate::operation::{CommandOutput, refused};
 
 #[derive(Args)]
@@ -60,12 +59,12 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "WORDS", allow_hyphen_values = true)]
     arguments: Option<String>,
     /// Keep the test data byte for byte. By default, the upload removes byte order marks from text files and converts
-    /// CRLF to LF.
-    #[arg(long)]
-    keep_bytes: bool,
+    /// CRLF to LF. It also rejects Git LFS pointers, RTF files and pairs' expected outputs that aren't UTF-8.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    keep_bytes: Option<bool>,
     /// Don't compare the file that a testlib interactor writes with the expected output.
-    #[arg(long)]
-    ignore_interactor_file: bool,
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    ignore_interactor_file: Option<bool>,
     /// How the files are arranged. With `pairs`, all settings files are ignored. By default, the layout is detected
     /// from the files.
     #[arg(long, value_parser = one_of::<Layout>(&Layout::ALL.map(Layout::as_str)))]
@@ -74,12 +73,12 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "TEXT")]
     name: Option<String>,
     /// The cases whose data submitters are allowed to see, such as '1,2,small/*', or `none`. Defaults to the package's
-    /// samples, or the cases whose name or folder starts with "sample".
+    /// samples, or the cases whose name or folder starts with the word "sample" or "samples".
     #[arg(long, value_name = "CASES")]
     samples: Option<String>,
     /// Let submitters see the data for all cases.
-    #[arg(long)]
-    open: bool,
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    open: Option<bool>,
     /// How to award points. A total such as 100 is shared among the cases. A list such as 'easy/*=30,hard/*=70' creates
     /// all-or-nothing groups. With `none`, the problem is pass-fail. Defaults to the package's scoring.
     #[arg(long)]
@@ -102,9 +101,10 @@ pub(super) struct Arguments {
     /// files and false for a package.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     include_in_runs: Option<bool>,
-    /// Use the current version's values for any options that you don't specify.
-    #[arg(long)]
-    keep_options: bool,
+    /// Use the current version's values for any options that you don't specify. Defaults to true. A downloaded
+    /// version doesn't inherit any.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    keep_options: Option<bool>,
     /// Show the warnings and changes, without storing anything.
     #[arg(long)]
     dry_run: bool,
@@ -134,12 +134,12 @@ impl Arguments {
             interactor: self.interactor.clone(),
             convention: self.convention,
             arguments: self.arguments.clone(),
-            keep_bytes: self.keep_bytes.then_some(true),
-            ignore_interactor_file: self.ignore_interactor_file.then_some(true),
+            keep_bytes: self.keep_bytes,
+            ignore_interactor_file: self.ignore_interactor_file,
             layout: self.layout,
             name: self.name.clone(),
             samples: self.samples.clone(),
-            open: self.open.then_some(true),
+            open: self.open,
             points: self.points.clone(),
             checker_points: self.checker_points,
             languages: self.languages.clone(),
@@ -151,26 +151,28 @@ impl Arguments {
 
 pub(super) async fn upload(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
     let uploaded = async {
-        let mut options = arguments.options();
-        if arguments.keep_options {
-            options = previous_options::keep(session, &arguments.id, options).await?;
-        }
-        let upload = Upload::begin(session, &arguments.id, options)?.dry_run(arguments.dry_run);
+        let upload = Upload::begin(session, &arguments.id, arguments.options())?
+            .keep_options(arguments.keep_options != Some(false))
+            .dry_run(arguments.dry_run);
         upload.finish(session, Input::Local(arguments.path.clone()), arguments.upload_bytes, ()).await
     };
     let mut uploaded = match uploaded.await {
         Ok(uploaded) if !uploaded.dry_run && uploaded.current.has_jury_program() => uploaded,
         other => return output(session, other),
     };
-    // The version is stored, so nothing here may fail the command.
-    let of_compiler = compile_checker(session, &arguments.id).await.unwrap_or_else(|_| {
+    // The version is stored, so only a mistake in the problem itself may fail the command.
+    let Compilation { errors, warnings } = compile_checker(session, &arguments.id).await.unwrap_or_else(|_| {
         let verify = shell::command_on("problems verify", &arguments.id, session.tenant);
-        vec![format!("the checker or interactor was not compiled; try it with `{verify}`")]
+        let warning = format!("the checker or interactor was not compiled; try it with `{verify}`");
+        Compilation { errors: Vec::new(), warnings: vec![warning] }
     });
     let mut text = text(session.tenant, &uploaded);
-    text.extend(of_compiler.iter().map(|warning| format!("\nwarning: {}", warning.replace('\n', "\n    "))));
-    uploaded.warnings.extend(of_compiler);
-    Ok(CommandOutput::of(&uploaded, text, true))
+    for (kind, messages) in [("warning", &warnings), ("error", &errors)] {
+        text.extend(messages.iter().map(|message| format!("\n{kind}: {}", message.replace('\n', "\n    "))));
+    }
+    let has_compiled = errors.is_empty();
+    uploaded.warnings.extend(warnings.into_iter().chain(errors));
+    Ok(CommandOutput::of(&uploaded, text, has_compiled))
 }
 
 /// The output of a command that may add a version.
@@ -185,7 +187,8 @@ pub(super) fn output(session: Session<'_>, uploaded: Outcome<UploadedProblem>) -
 }
 
 fn text(tenant: &str, uploaded: &UploadedProblem) -> String {
-    let UploadedProblem { current, changed, dry_run, changes, warnings, outdated_verdicts, .. } = uploaded;
+    let UploadedProblem { current, changed, dry_run, changes, kept_options, warnings, outdated_verdicts, .. } =
+        uploaded;
     let (id, number) = (visible::line(&current.problem_id), current.version);
     let mut lines = vec![match changed {
         true if *dry_run => format!("Dry run: problem {id} would get version {number}."),
@@ -193,6 +196,9 @@ fn text(tenant: &str, uploaded: &UploadedProblem) -> String {
         false => format!("Nothing changed: version {number} of problem {id} has this content."),
     }];
     lines.push(describe(tenant, current));
+    if !kept_options.is_empty() {
+        lines.push(format!("kept options: {}", visible::line(&kept_options.join(", "))));
+    }
     lines.extend(describe_changes(changes));
     lines.extend(warnings.iter().map(|warning| format!("warning: {}", visible::line(warning))));
     if !dry_run && !current.drivers.is_empty() && current.solution_count > 0 {

@@ -84,18 +84,25 @@ pub(super) async fn verify(session: Session<'_>, arguments: &Arguments) -> Outco
     Ok(CommandOutput::of(&verified, text(&verified), verified.verification.passed))
 }
 
-/// Tests the problem's checker and interactor if a judger runs, and returns the warnings about them.
-pub(super) async fn compile_checker(session: Session<'_>, problem_id: &str) -> Outcome<Vec<String>> {
+/// What the test of a problem's checker and interactor has found.
+#[derive(Default)]
+pub(super) struct Compilation {
+    /// One for each program that doesn't compile.
+    pub errors: Vec<String>,
+    pub warnings: Vec<String>,
+}
+
+/// Tests the problem's checker and interactor if a judger is running.
+pub(super) async fn compile_checker(session: Session<'_>, problem_id: &str) -> Outcome<Compilation> {
     if !verify::can_compile(session).await? {
-        return Ok(Vec::new());
+        return Ok(Compilation::default());
     }
     let command = StartVerification { checker_only: Some(true), ..StartVerification::default() };
     let started = verify::start(session, problem_id, command.into()).await?;
     let Verification { finished, compile_failures, mut warnings, .. } = follow(session, started, COMPILE_WAIT).await?;
-    for CompileFailure { program, message } in compile_failures {
-        warnings
-            .push(format!("the {program} does not compile, so no submission can be judged:\n{}", message.trim_end()));
-    }
+    let errors = compile_failures.iter().map(|CompileFailure { program, message }| {
+        format!("the {program} does not compile, so no submission can be judged:\n{}", message.trim_end())
+    });
     if !finished {
         warnings.push(format!(
             "the checker or interactor was not tested within {} s; the problem's page in the dashboard will show \
@@ -103,7 +110,7 @@ pub(super) async fn compile_checker(session: Session<'_>, problem_id: &str) -> O
             COMPILE_WAIT.as_secs()
         ));
     }
-    Ok(warnings)
+    Ok(Compilation { errors: errors.collect(), warnings })
 }
 
 /// Returns the verification at its end, or after `wait`. The command takes the steps too, so it ends without a replica.

@@ -144,5 +144,7 @@ function uploadPreviewOf(form, response) {
     make("p", { class: "tile warn" }, apiText(text, form)),
   );
   const list = response.changed ? make("ul", { class: "problem-changes" }, ...lines) : form.dataset.unchanged;
-  return [...warnings, make("p", {}, list ?? "")];
+  const options = response.kept_options.join(", ");
+  const kept = options ? [make("p", {}, labels.kept_options, ": ", make("span", { translate: "no" }, options))] : [];
+  return [...warnings, ...kept, make("p", {}, list ?? "")];
 }

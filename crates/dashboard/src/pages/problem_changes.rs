@@ -40,7 +40,8 @@ pub(super) fn list(context: &PageContext, changes: &[Change], files: &[ChangedFi
 pub(super) fn labels(context: &PageContext) -> String {
     let kinds = Kind::ALL.map(|kind| (kind.as_str(), kind_label(kind)));
     let subjects = Subject::ALL.map(|subject| (subject.as_str(), subject_label(subject)));
-    kinds.into_iter().chain(subjects).map(|(word, label)| (word, context.label(label))).collect::<Value>().to_string()
+    let words = kinds.into_iter().chain(subjects).chain([("kept_options", L::UploadKeptOptions)]);
+    words.map(|(word, label)| (word, context.label(label))).collect::<Value>().to_string()
 }
 
 const fn kind_label(kind: Kind) -> L {

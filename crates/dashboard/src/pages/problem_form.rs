@@ -44,7 +44,14 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
                 (fields.limits())
                 (fields.text("time_factors", L::ProblemTimeFactors, "java=2,python=3"))
             }
-            @if problem_id.is_none() { (fields.check("keep_options", L::UploadKeepOptions)) }
+            // A problem's own form shows its options, so an emptied field drops one. A checked box overrides this.
+            input type="hidden" name="keep_options" value="false" data-default="false";
+            @if problem_id.is_none() {
+                label.check {
+                    input type="checkbox" name="keep_options" value="true" checked;
+                    span { (context.label(L::UploadKeepOptions)) }
+                }
+            }
             details open[!values.is_empty()] {
                 summary { (context.label(L::UploadMoreOptions)) }
                 div.stack {
@@ -83,7 +90,6 @@ pub(super) fn correction(context: &PageContext) -> Markup {
             data-uploading=(context.label(L::UploadRuns)) data-unchanged=(context.label(L::UploadChangedNothing))
             data-labels=(problem_changes::labels(context)) {
             input #correction-problem type="hidden" name="problem_id";
-            input type="hidden" name="keep_options" value="true" data-default="true";
             label.grow {
                 span { (context.label(L::CorrectedProblem)) }
                 input type="file" name="zip" accept=".zip,.kpp" required;

@@ -7,6 +7,7 @@ labels! {
     UploadProblem "Upload a problem" "上传题目"
     UploadNextVersion "Upload a new version" "上传新版本"
     UploadHelp "Choose a zip of input and output pairs such as 1.in and 1.out, or an ICPC, Polygon, Hydro, CMS or IOI package. If you leave a field empty, the package's value or the default is used." "上传 ICPC、Polygon、Hydro、CMS 或 IOI 题目包的 zip，或由 1.in 与 1.out 这类成对文件组成的 zip。留空的字段取题目包中的值或默认值。"
+    UploadKeptOptions "Kept options" "沿用的选项"
     UploadKeepOptions "If the problem already exists, keep its current options for any empty fields" "若题目已存在，留空的字段沿用当前版本的选项"
     UploadLayout "Layout of the files" "文件布局"
     UploadIgnoreInteractorFile "Don't compare the interactor's file with the expected output" "不比较交互器写出的文件与答案"

@@ -100,4 +100,8 @@ fn named_files(rig: &Rig) {
     let job = obeying(&[(copies, "set"), (copies, "set"), ("echo 3", "3"), ("", "3"), (too_much, "")]);
     let job = with(job, "/named_files", json!({"input": "a.in", "output": "a.out"}));
     rig.expect(&job, "Accepted Accepted Accepted WrongAnswer OutpuLimitExceeded");
+
+    let job = crate::typed::job("shell", ". ./a.in", &[("echo 3 >a.out", "3"), ("echo 3", "3"), ("cat >a.out", "")]);
+    let files = json!({"input": "a.in", "output": "a.out", "are_required": true});
+    rig.expect(&with(job, "/named_files", files), "Accepted RuntimeError Accepted");
 }

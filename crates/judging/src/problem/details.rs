@@ -41,7 +41,11 @@ pub struct Details {
     /// The author's names for the files of [`Definition::jury_programs`], if known.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub jury_files: Vec<String>,
-    /// The [`UploadOptions`](super::UploadOptions) that were given, by name. `None` if they are not known.
+    /// The limits, the checker and its arguments as the files state them, even if options replace them. The next upload
+    /// uses this to tell whether a kept option would hide a change.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub stated: BTreeMap<String, String>,
+    /// The [`UploadOptions`](super::UploadOptions) that were given or kept, by name. `None` if they are not known.
     pub options: Option<serde_json::Map<String, serde_json::Value>>,
 }
 

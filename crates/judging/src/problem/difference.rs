@@ -158,7 +158,7 @@ impl Facts {
             policy,
             judging,
             after_interactor,
-            named_files: NamedFiles { input, output },
+            named_files: NamedFiles { input, output, are_required },
             solutions,
             skipped_solutions,
             checker_points,
@@ -185,6 +185,7 @@ impl Facts {
             jury_files: _,
             samples: _,
             shown_answers: _,
+            stated: _,
             options: _,
         } = side.details;
         let mut facts = Facts::default();
@@ -211,9 +212,12 @@ impl Facts {
         if !languages.is_empty() {
             facts.value(Subject::Languages, Vec::from_iter(languages.clone()).join(", "));
         }
-        for (subject, text) in [(Subject::Name, name), (Subject::InputFile, input), (Subject::OutputFile, output)] {
-            if let Some(text) = text {
-                facts.value(subject, text);
+        if let Some(name) = name {
+            facts.value(Subject::Name, name);
+        }
+        for (subject, file) in [(Subject::InputFile, input), (Subject::OutputFile, output)] {
+            if let Some(file) = file {
+                facts.add(subject, None, file, are_required);
             }
         }
         if let Some(rule) = time_rule {

@@ -274,6 +274,9 @@ pub enum AfterInteractor {
 pub struct NamedFiles {
     pub input: Option<String>,
     pub output: Option<String>,
+    /// The program has to use them, as in Hydro: its standard input is empty, and it fails without the output file.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub are_required: bool,
 }
 
 impl NamedFiles {

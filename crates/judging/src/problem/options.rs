@@ -54,7 +54,7 @@ pub struct UploadOptions {
     /// Arguments for the ICPC output comparison or validator, such as `float_tolerance 1e-6`.
     pub arguments: Option<String>,
     /// Keep the test data byte for byte. By default, byte order marks are removed from text files and CRLF is converted
-    /// to LF.
+    /// to LF, and Git LFS pointers, RTF files and pairs' expected outputs that aren't UTF-8 are rejected.
     pub keep_bytes: Option<bool>,
     /// Don't compare the file that a testlib interactor writes with the expected output.
     pub ignore_interactor_file: Option<bool>,
@@ -64,7 +64,7 @@ pub struct UploadOptions {
     /// The problem's title. The default is the package's title.
     pub name: Option<String>,
     /// The cases whose data submitters can see, such as `1,2,small/*`, or `none`. The default is the package's samples,
-    /// or the cases whose name or folder starts with `sample`.
+    /// or the cases whose name or folder starts with the word `sample` or `samples`.
     pub samples: Option<String>,
     /// Let submitters see the data of all test cases.
     pub open: Option<bool>,

@@ -1,15 +1,18 @@
-//! The options of a problem's current version: keeping them for an upload, and warning of those that it drops.
+//! The options of a problem's current version, and which of them the next upload keeps.
 
-use judge_relay_judging::problem::difference::{Change, Kind, Subject};
 use judge_relay_judging::problem::{Convention, Judging, UploadOptions};
 use judge_relay_store::problems::Version;
 use serde_json::{Map, Value, json};
 
-use super::report::{self, ProblemVersion};
-use crate::{OperationError, Outcome, Session};
+use super::report::ProblemVersion;
+use crate::{OperationError, Outcome};
 
 /// Options by name. Those that were not given are left out.
 pub type OptionMap = Map<String, Value>;
+
+/// These only make sense together, so choosing another way to judge drops them all.
+const JUDGING: [&str; 7] =
+    ["comparison", "checker", "interactor", "convention", "arguments", "ignore_interactor_file", "checker_points"];
 
 /// The options that a version was uploaded with. 0.2.0 stored none, so for its versions they follow from the definition.
 pub(super) fn of(version: &Version) -> OptionMap {
@@ -37,9 +40,8 @@ pub fn text(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// The given options, completed by those of the current version if there is one.
-pub async fn keep(session: Session<'_>, problem_id: &str, options: UploadOptions) -> Outcome<UploadOptions> {
-    let Some(current) = report::current(session, problem_id).await? else { return Ok(options) };
+/// The options of the current version that still apply if an upload gives `options`.
+pub(super) fn kept(current: &Version, options: &UploadOptions) -> Outcome<UploadOptions> {
     let number = current.number;
     let judging = &current.definition.judging;
     let names_program = options.checker.is_some() || options.interactor.is_some();
@@ -54,68 +56,17 @@ pub async fn keep(session: Session<'_>, problem_id: &str, options: UploadOptions
         Judging::Checker(_) | Judging::Interactor(_) | Judging::Manager { .. } => options.comparison.is_some(),
         _ => names_program || options.comparison.is_some_and(|rules| rules != judging.convention()),
     };
-    let mut kept = of(&current);
+    let mut kept = of(current);
     if is_another_way {
-        kept.retain(|name, _| subjects(name) != JUDGING);
+        kept.retain(|name, _| !JUDGING.contains(&name.as_str()));
     } else if current.details.options.is_none() && names_program {
         kept.insert("convention".to_owned(), json!(judging.convention()));
     }
-    kept.extend(options.given());
+    let given = options.given();
+    kept.retain(|name, _| !given.contains_key(name));
     serde_json::from_value(kept.into()).map_err(|_| {
-        OperationError::NotNow(format!("version {number} has options of a newer judge-relay; give all options again"))
+        OperationError::NotNow(format!(
+            "version {number} has options of a newer judge-relay; give all options again, with keep_options=false"
+        ))
     })
-}
-
-const JUDGING: &[Subject] = &[
-    Subject::Comparison,
-    Subject::Checker,
-    Subject::Interactor,
-    Subject::InteractorFile,
-    Subject::CheckerPoints,
-    Subject::CaseArguments,
-];
-
-/// The parts of a problem that an option can change.
-fn subjects(option: &str) -> &'static [Subject] {
-    match option {
-        "name" => &[Subject::Name],
-        "time_limit_ms" => &[Subject::TimeLimit],
-        "memory_limit_mib" => &[Subject::MemoryLimit],
-        "output_limit_mib" => &[Subject::OutputLimit],
-        "time_factors" => &[Subject::TimeFactor],
-        "policy" => &[Subject::Policy],
-        "comparison"
-        | "checker"
-        | "interactor"
-        | "convention"
-        | "arguments"
-        | "ignore_interactor_file"
-        | "checker_points" => JUDGING,
-        "keep_bytes" => &[Subject::Case, Subject::Input, Subject::Answer],
-        "samples" => &[Subject::Sample],
-        "languages" => &[Subject::Languages],
-        "submission_name" => &[Subject::SubmissionName],
-        "include_in_runs" => &[Subject::IncludeInRuns],
-        "open" => &[Subject::Open],
-        "points" => &[Subject::GroupPoints, Subject::GroupRule, Subject::GroupCases],
-        _ => &Subject::ALL,
-    }
-}
-
-/// A warning for each option of `previous` that is not given again, if what it set has changed.
-pub(super) fn dropped(previous: &Version, given: &OptionMap, changes: &[Change]) -> Vec<String> {
-    let number = previous.number;
-    let mut warnings = Vec::new();
-    // A package may have brought the program, without any option.
-    let is_lost = |change: &Change| change.subject == Subject::Comparison && change.kind == Kind::Added;
-    if changes.iter().any(is_lost) {
-        warnings.push(format!("version {number} had a checker or an interactor, and this version has none"));
-    }
-    for (name, value) in of(previous) {
-        if !given.contains_key(&name) && changes.iter().any(|change| subjects(&name).contains(&change.subject)) {
-            let option = format!("{name}={}", text(&value));
-            warnings.push(format!("{option} of version {number} is dropped; give it again, or use keep_options"));
-        }
-    }
-    warnings
 }

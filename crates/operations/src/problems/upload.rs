@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use judge_relay_judging::problem::UploadOptions;
-use judge_relay_judging::problem::difference::Change;
+use judge_relay_judging::problem::difference::{Change, Kind, Subject};
 pub use judge_relay_package::Input;
-use judge_relay_package::{Bounds, Destination, Error as PackageError, Package, PackageFile};
+use judge_relay_package::{Bounds, Destination, Error as PackageError, Package, PackageFile, option_text};
 use judge_relay_store::StoreError;
 use judge_relay_store::db::clock;
 use judge_relay_store::delivery::submissions;
@@ -44,6 +44,7 @@ const CHUNK_PAUSE: Duration = Duration::from_millis(500);
 pub struct Upload {
     problem_id: String,
     options: UploadOptions,
+    keeps_options: bool,
     is_dry_run: bool,
 }
 
@@ -61,6 +62,8 @@ pub struct UploadedProblem {
     /// Only in a dry run: the changed lines of up to ten inputs and answers that are at most 4 KiB each.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub changed_files: Vec<ChangedFile>,
+    /// The options that this upload kept from the previous version, such as `time_limit_ms=1000`.
+    pub kept_options: Vec<String>,
     /// Things that you should check in the upload.
     pub warnings: Vec<String>,
     /// The problem's submissions that have a verdict from an older version or are waiting for one. Null in a dry run,
@@ -84,6 +87,7 @@ impl UploadedProblem {
             dry_run: false,
             changes,
             changed_files: Vec::new(),
+            kept_options: Vec::new(),
             warnings,
             outdated_verdicts: counted.ok(),
         }
@@ -99,8 +103,13 @@ impl Upload {
         if let Some(rule) = submissions::tenant_problem(session.tenant) {
             return Err(vec![InvalidField::new("tenant", rule)].into());
         }
-        judge_relay_package::check_options(&options).map_err(unreadable)?;
-        Ok(Upload { problem_id: problem_id.to_owned(), options, is_dry_run: false })
+        judge_relay_package::check_values(&options).map_err(unreadable)?;
+        Ok(Upload { problem_id: problem_id.to_owned(), options, keeps_options: true, is_dry_run: false })
+    }
+
+    /// By default, the current version's options apply unless the upload gives others.
+    pub fn keep_options(self, keeps_options: bool) -> Upload {
+        Upload { keeps_options, ..self }
     }
 
     /// A dry run makes the same checks and gives the same answer, but stores nothing.
@@ -118,16 +127,19 @@ impl Upload {
         bytes_max: u64,
         slot: impl Send + 'static,
     ) -> Outcome<UploadedProblem> {
-        let Upload { problem_id, options, is_dry_run } = self;
+        let Upload { problem_id, options, keeps_options, is_dry_run } = self;
         let bounds = Bounds { packed_bytes: bytes_max, unpacked_bytes: bytes_max.saturating_mul(UNPACKED_FACTOR) };
         let support = Support::read(session).await?;
         let previous = report::current(session, &problem_id).await?;
         let current = previous.clone().map(|version| (version.definition, version.details));
-        let destination = Destination { features: support.features(), current };
+        let kept = previous.as_ref().filter(|_| keeps_options).map(|version| previous_options::kept(version, &options));
+        let destination =
+            Destination { features: support.features(), current, kept: kept.transpose()?.unwrap_or_default() };
         let (package, _slot) =
             on_thread(move || Ok((judge_relay_package::read(input, &options, &bounds, &destination), slot))).await?;
         let package = Arc::new(package.map_err(unreadable)?);
         let definition = &package.definition;
+        let kept_options = package.kept.given().iter().map(|(name, value)| option_text(name, value)).collect();
         let mut warnings: Vec<String> =
             package.warnings.iter().map(|warning| with_full_command(warning, &problem_id, session.tenant)).collect();
         warnings.extend(support.check(definition)?);
@@ -142,8 +154,7 @@ impl Upload {
                 let new = (definition, Some(TestData::of_upload(session, &package).await?));
                 changed_files = changed_lines::read(session, &changes, [old, new]).await?;
             }
-            let given = package.details.options.clone().unwrap_or_default();
-            warnings.extend(previous_options::dropped(previous, &given, &changes));
+            warnings.extend(warning_of_lost_checker(previous, &changes));
         }
         let new = NewVersion {
             tenant: session.tenant,
@@ -161,6 +172,7 @@ impl Upload {
                 dry_run: true,
                 changes,
                 changed_files,
+                kept_options,
                 warnings,
                 outdated_verdicts: None,
             });
@@ -171,8 +183,15 @@ impl Upload {
             }
         }
         let (version, changed) = add_version(session, new).await?;
-        Ok(UploadedProblem::of(session, &version, changed, changes, warnings).await)
+        Ok(UploadedProblem { kept_options, ..UploadedProblem::of(session, &version, changed, changes, warnings).await })
     }
+}
+
+/// A package may have brought the program, without any option.
+fn warning_of_lost_checker(previous: &Version, changes: &[Change]) -> Option<String> {
+    let number = previous.number;
+    let is_lost = changes.iter().any(|change| change.subject == Subject::Comparison && change.kind == Kind::Added);
+    is_lost.then(|| format!("version {number} had a checker or an interactor, and this version has none"))
 }
 
 /// A package knows neither its problem nor its tenant, so its warning may end in a command with the placeholder `ID`.

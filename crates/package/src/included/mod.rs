@@ -11,7 +11,6 @@ use judge_relay_judging::problem::included::{BYTES_MAX, DEFAULT, FILES_MAX, Inva
 use judge_relay_judging::problem::{FileHash, Included, UploadOptions};
 
 use crate::draft::Draft;
-use crate::oddities::{Oddities, Oddity};
 use crate::spool::Spool;
 use crate::text::{self, DataConverter};
 use crate::tree::{Tree, split_extension};
@@ -123,9 +122,7 @@ pub fn read(
     draft: &Draft,
     keeps_bytes: bool,
     spool: &mut Spool,
-    warnings: &mut Vec<String>,
 ) -> Result<BTreeMap<String, Included<FileHash>>, Error> {
-    let mut oddities = Oddities::default();
     let mut stored = BTreeMap::new();
     for (language, included) in &draft.included {
         check_size(tree, &included.files)?;
@@ -139,7 +136,6 @@ pub fn read(
         for path in included.files.values() {
             let bytes = tree.exact_bytes(path, BYTES_MAX as usize)?;
             let bytes = if keeps_bytes || is_jar(path) { bytes } else { converted(path, bytes) };
-            oddities.add(path, Oddity::of_start(&bytes).filter(|_| !keeps_bytes));
             total += bytes.len() as u64;
             hashes.insert(path, spool.add(bytes)?);
         }
@@ -148,7 +144,6 @@ pub fn read(
         }
         stored.insert(language.clone(), included.map(|_, path| hashes[path]));
     }
-    warnings.extend(oddities.warnings());
     Ok(stored)
 }
 

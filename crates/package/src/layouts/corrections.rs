@@ -1,15 +1,18 @@
 //! Reads a problem as its author meant it: with links that were saved as files, and with misnamed settings.
 //!
-//! A correction never causes a refusal. If the corrected files are refused, they are read as they are, with a warning.
+//! If the corrected files are rejected, they're read as they are, because the correction may have been wrong. Settings
+//! that are left unread that way still get the upload rejected.
+
+use judge_relay_judging::problem::Layout;
 
 use super::misnamed::{self, NearMiss};
-use super::{Origin, download, read_as_named};
+use super::{Origin, download, read_as_named, unread};
+use crate::tree::Tree;
 use crate::tree::text_links::TextLinks;
-use crate::tree::{Tree, split_folder};
 use crate::{Context, Error, Package, some_of};
 
 pub fn read(all: &Tree, context: Context<'_>) -> Result<Package, Error> {
-    let is_download = all.below("").any(|path| split_folder(path).1 == download::SETTINGS);
+    let is_download = download::is_among(all);
     let keeps_bytes = context.options.keep_bytes.unwrap_or(is_download);
     let mut links = if keeps_bytes { TextLinks::default() } else { TextLinks::find(all) };
     let mut names = if is_download { Vec::new() } else { misnamed::near_misses(all) };
@@ -24,8 +27,6 @@ pub fn read(all: &Tree, context: Context<'_>) -> Result<Package, Error> {
             Ok((.., origin)) => names.retain(|name| name.suits(&origin)),
             Err(error @ Error::Io(_)) => return Err(error),
             Err(error) if !names.is_empty() => {
-                let paths = some_of(names.iter().map(|name| &*name.path));
-                warnings.push(format!("with the settings in {paths}, the upload would be refused ({error})"));
                 first_refusal = first_refusal.or(Some(Error::Refused(format!("{error}; {}", read_as(all, &names)))));
                 names.clear();
             }
@@ -40,7 +41,9 @@ pub fn read(all: &Tree, context: Context<'_>) -> Result<Package, Error> {
         warnings.push(read_as(all, &names));
     }
     if !is_download {
-        warnings.extend(misnamed::warnings(&tree, &origin));
+        let findings = misnamed::findings(&tree, &origin, &mut warnings);
+        let is_meant = context.given.states_judging() || context.given.layout == Some(Layout::Pairs);
+        unread::report(findings, is_meant, &mut warnings).map_err(|error| first_refusal.unwrap_or(error))?;
     }
     warnings.extend(link_warnings(&links));
     warnings.append(&mut package.warnings);

@@ -20,7 +20,7 @@ use crate::flat_zip::Packer;
 use crate::judging::{After, Jury, Way};
 use crate::programs::Source;
 use crate::solutions::{self, Candidate};
-use crate::tree::{Tree, split_extension, unreadable};
+use crate::tree::{Tree, split_extension, split_folder, unreadable};
 use crate::{Error, Input, check_case_count, included, languages, refuse, some_of};
 
 pub const SETTINGS: &str = "judge-relay.json";
@@ -43,7 +43,8 @@ pub fn write_zip(
     out: impl Write,
 ) -> Result<(), Error> {
     let mut packer = Packer::new(out, Compression::default(), true);
-    let settings = Settings { definition: definition.clone(), details: Details { options: None, ..details.clone() } };
+    let details = Details { options: None, stated: BTreeMap::new(), ..details.clone() };
+    let settings = Settings { definition: definition.clone(), details };
     packer.add(SETTINGS, format!("{:#}\n", serde_json::json!(settings)).as_bytes(), SETTINGS)?;
     let data = Tree::open(Input::Uploaded(data))?;
     for name in (0..definition.cases.len()).flat_map(|index| <[String; 2]>::from(case_files(index))) {
@@ -60,6 +61,10 @@ pub fn write_zip(
         packer.add(&path, source.as_slice(), &path)?;
     }
     Ok(packer.finish()?.flush()?)
+}
+
+pub fn is_among(all: &Tree) -> bool {
+    all.below("").any(|path| split_folder(path).1 == SETTINGS)
 }
 
 pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
@@ -120,7 +125,7 @@ pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
         is_download: true,
         omits_online_judge: !details.online_judge,
         jury_files: details.jury_files,
-        pinned_layout: None,
+        is_pairs: false,
     })
 }
 

@@ -46,6 +46,8 @@ const KINDS: [Kind; 10] = [
 /// A file is searched for markers only if its name has one of these. Test data and sources do not.
 const NAME_PARTS: [&str; 9] = [".ya", ".yml", ".ini", ".xml", ".json", "problem", "config", "task", "gen"];
 
+const SETTINGS_EXTENSIONS: [&str; 4] = ["ini", "json", "xml", "yaml"];
+
 /// The folders that a layout reads.
 const FOLDERS: [(Layout, &str); 4] = [
     (Layout::Icpc, "output_validator output_validators include submissions graders"),
@@ -53,6 +55,17 @@ const FOLDERS: [(Layout, &str); 4] = [
     (Layout::Hydro, "submissions"),
     (Layout::Ioi, "checker grader graders solution solutions subtasks tests"),
 ];
+
+/// Without one of these, programs would be judged by other rules. The names are in their plain form.
+const JUDGING_FOLDERS: [&str; 5] = ["check", "checker", "cor", "include", "outputvalidator"];
+
+/// A file or folder that isn't read.
+enum Unread {
+    /// Verdicts or scores would be different if it were.
+    Rules(String),
+    /// It's probably a leftover, or it doesn't affect judging.
+    Hint(String),
+}
 
 /// A file whose name differs from that of settings only in ways that leave no doubt.
 pub struct NearMiss {
@@ -123,16 +136,23 @@ fn read_name(all: &Tree, folder: &str, kind: &Kind) -> Option<&'static str> {
     [kind.name].into_iter().chain(other).find(|name| all.has(&format!("{folder}{name}")))
 }
 
-/// A warning for each file or folder that looks like a part of the problem, and is not read.
-pub fn warnings(all: &Tree, origin: &Origin) -> Vec<String> {
+/// Returns the rules that look like a part of the problem and aren't read. Other such files only get a warning.
+pub fn findings(all: &Tree, origin: &Origin, warnings: &mut Vec<String>) -> Vec<String> {
     let is_relevant = |path: &&str| !unread::is_skipped(path.strip_prefix(&origin.folder).unwrap_or(path));
-    let paths = all.below("").filter(is_relevant);
-    let mut warnings: Vec<String> = paths.filter_map(|path| unread_file(all, origin, path)).take(5).collect();
-    warnings.extend(unread_folders(all, origin));
-    warnings
+    let files = all.below("").filter(is_relevant).filter_map(|path| unread_file(all, origin, path));
+    let mut findings = Vec::new();
+    let mut hints = Vec::new();
+    for unread in unread_folders(all, origin).into_iter().chain(files) {
+        match unread {
+            Unread::Rules(finding) => findings.push(finding),
+            Unread::Hint(hint) => hints.push(hint),
+        }
+    }
+    warnings.extend(hints.into_iter().take(unread::FINDINGS_MAX));
+    findings
 }
 
-fn unread_file(all: &Tree, origin: &Origin, path: &str) -> Option<String> {
+fn unread_file(all: &Tree, origin: &Origin, path: &str) -> Option<Unread> {
     let (folder, name) = split_folder(path);
     let inner = path.strip_prefix(&origin.folder).unwrap_or(path);
     let shown = all.spelling(path);
@@ -142,25 +162,33 @@ fn unread_file(all: &Tree, origin: &Origin, path: &str) -> Option<String> {
             return None;
         }
     }
+    let has_real_file = |kind: &Kind| match kind.place {
+        Place::Folder(own) => read_name(all, &format!("{}{own}", origin.folder), kind).is_some(),
+        Place::WithCases => read_name(all, folder, kind).is_some() || !holds_cases(split_folder(inner).0),
+    };
+    let is_possible = |kind: &Kind| kind.layout == origin.layout || origin.layout == Some(Layout::Pairs);
+    let misnamed = |kind: &Kind| format!("{shown} has settings, but is not read; if they apply, name it {}", kind.name);
     let Some(kind) = kind_by_name(all, path) else {
-        let kind = kind_by_content(all, path)?;
         // Beside the real file, it is a backup or a template.
-        let has_real_file = match kind.place {
-            Place::Folder(own) => read_name(all, &format!("{}{own}", origin.folder), kind).is_some(),
-            Place::WithCases => !holds_cases(split_folder(inner).0),
-        };
-        let is_possible = kind.layout == origin.layout || origin.layout == Some(Layout::Pairs);
-        return (is_possible && !has_real_file)
-            .then(|| format!("{shown} has settings, but is not read; if they apply, name it {}", kind.name));
+        let kind = kind_by_content(all, path).filter(|kind| is_possible(kind) && !has_real_file(kind))?;
+        // A generator's script or template may contain the same keys.
+        let is_settings = SETTINGS_EXTENSIONS.contains(&split_extension(&essence(name)).1);
+        return Some(if is_settings { Unread::Rules(misnamed(kind)) } else { Unread::Hint(misnamed(kind)) });
     };
     match read_name(all, folder, kind) {
         // A converted package may keep its earlier settings, and the reader of pairs reports those itself.
         Some(read) if read == name && kind.layout != origin.layout => None,
         Some(read) if read == name && kind.is_read_in(folder, origin) => None,
-        Some(read) if read == name => Some(format!("{shown} is not read, because it is in the wrong folder; move it")),
-        Some(read) => Some(format!("{shown} is not read, because {read} is beside it; keep one")),
-        None if kind.layout != origin.layout && origin.layout != Some(Layout::Pairs) => None,
-        None => Some(format!("{shown} has settings, but is not read; if they apply, name it {}", kind.name)),
+        Some(read) if read == name => {
+            let finding = format!("{shown} is not read, because it is in the wrong folder; move it");
+            let is_leftover = match kind.place {
+                Place::Folder(_) => has_real_file(kind),
+                Place::WithCases => folder != origin.folder,
+            };
+            Some(if is_leftover { Unread::Hint(finding) } else { Unread::Rules(finding) })
+        }
+        Some(read) => Some(Unread::Hint(format!("{shown} is not read, because {read} is beside it; keep one"))),
+        None => is_possible(kind).then(|| Unread::Rules(misnamed(kind))),
     }
 }
 
@@ -177,7 +205,7 @@ fn kind_by_content(all: &Tree, path: &str) -> Option<&'static Kind> {
     KINDS.iter().find(|kind| kind.is_marked(&head))
 }
 
-fn unread_folders(all: &Tree, origin: &Origin) -> Option<String> {
+fn unread_folders(all: &Tree, origin: &Origin) -> Option<Unread> {
     let (_, known) = FOLDERS.iter().find(|(layout, _)| Some(*layout) == origin.layout)?;
     let plain = |name: &str| essence(name).trim_end_matches('s').to_owned();
     let paths = all.below(&origin.folder).map(|path| &path[origin.folder.len()..]);
@@ -185,6 +213,13 @@ fn unread_folders(all: &Tree, origin: &Origin) -> Option<String> {
     folders.dedup();
     folders.retain(|folder| known.split(' ').all(|name| name != *folder));
     folders.retain(|folder| known.split(' ').any(|name| plain(name) == plain(folder)));
-    let known = known.replace(' ', ", ");
-    (!folders.is_empty()).then(|| format!("these folders are not read: {}; the names are {known}", some_of(folders)))
+    if folders.is_empty() {
+        return None;
+    }
+    let is_there = |name: &str| all.has_below(&format!("{}{name}/", origin.folder));
+    let has_real_folder = |folder: &str| known.split(' ').any(|name| plain(name) == plain(folder) && is_there(name));
+    let has_rules = folders.iter().any(|folder| JUDGING_FOLDERS.contains(&&*plain(folder)) && !has_real_folder(folder));
+    let finding =
+        format!("these folders are not read: {}; the names are {}", some_of(folders), known.replace(' ', ", "));
+    Some(if has_rules { Unread::Rules(finding) } else { Unread::Hint(finding) })
 }

@@ -13,8 +13,7 @@ mod unread;
 
 use std::collections::BTreeSet;
 
-use judge_relay_judging::job::Feature;
-use judge_relay_judging::problem::{Layout, UploadOptions};
+use judge_relay_judging::problem::Layout;
 
 pub use self::corrections::read;
 use crate::draft::Draft;
@@ -38,51 +37,7 @@ fn read_as_named(all: &Tree, context: Context<'_>) -> Result<(Package, Origin), 
         let package = complete(&tree, download::read(&tree, options)?, context, Vec::new())?;
         return Ok((package, Origin { layout: None, folder: folder.to_owned() }));
     }
-    let layout = options.layout.unwrap_or_else(|| detect(all));
-    if options.layout.is_none() && layout != Layout::Pairs && is_also_pairs(all) {
-        return read_package_or_pairs(all, layout, context);
-    }
-    read_as(all, layout, context)
-}
-
-/// Earlier releases read such a package as pairs if options stated its rules. Uploads that rely on that keep working.
-fn read_package_or_pairs(all: &Tree, layout: Layout, context: Context<'_>) -> Result<(Package, Origin), Error> {
-    let as_pairs = |cause: &str| {
-        let (mut package, origin) = read_as(all, Layout::Pairs, context)?;
-        let warning = format!(
-            "the files have the layout {layout}, but are read as plain pairs, because the {cause}; choose with the \
-             option layout={layout} or layout=pairs"
-        );
-        package.warnings.insert(0, warning);
-        Ok((package, origin))
-    };
-    if layout == Layout::Icpc && context.lacks(Feature::Icpc) {
-        return as_pairs("judge lacks its rules");
-    }
-    if !states_rules(context.options) {
-        return read_as(all, layout, context);
-    }
-    if context.destination.has_pairs() {
-        return as_pairs("problem is stored as pairs, and options state the time limit or the judging");
-    }
-    match read_as(all, layout, context) {
-        Ok((package, origin)) if context.destination.features.missing_for(&package.definition).is_some() => {
-            as_pairs("judge lacks its rules").or(Ok((package, origin)))
-        }
-        // Comparing outputs can't stand in for a checker, a driver or a manager.
-        Err(refusal) if layout == Layout::Ioi && !context.options.states_judging() => Err(refusal),
-        Err(Error::Refused(why)) => as_pairs(&format!("package would be refused ({why})")).or(Err(Error::Refused(why))),
-        other => other,
-    }
-}
-
-fn is_also_pairs(all: &Tree) -> bool {
-    let plain = all.within(common_folder(all.below("")));
-    icpc_settings(all).is_empty() && !plain.is_icpc_package() && pairs::has_usual_names(&plain)
-}
-
-fn states_rules(options: &UploadOptions) -> bool {
-    options.time_limit_ms.is_some() || options.states_judging()
+    read_as(all, options.layout.unwrap_or_else(|| detect(all)), context)
 }
 
 fn read_as(all: &Tree, layout: Layout, context: Context<'_>) -> Result<(Package, Origin), Error> {
@@ -93,23 +48,20 @@ fn read_as(all: &Tree, layout: Layout, context: Context<'_>) -> Result<(Package,
     let tree = all.within(folder);
     let origin = Origin { layout: Some(layout), folder: folder.to_owned() };
     let mut warnings = Vec::new();
-    let mut draft = match layout {
+    let draft = match layout {
         Layout::Pairs => {
-            let is_meant = options.layout.is_some() || (is_also_pairs(all) && states_rules(options));
-            let draft = pairs::read(&tree, is_meant, context, &mut warnings)?;
+            let draft = pairs::read(&tree, context, &mut warnings)?;
             return Ok((complete(&tree, draft, context, warnings)?, origin));
         }
         Layout::Icpc => icpc::read(&tree, context, &mut warnings)?,
-        Layout::Polygon => polygon::read(&tree, options)?,
+        Layout::Polygon => polygon::read(&tree, context.given)?,
         Layout::Hydro => Draft { name: hydro::title(all, folder), ..hydro::read(&tree, context, &mut warnings)? },
-        Layout::Cms => cms::read(&tree, options, &mut warnings)?,
+        Layout::Cms => cms::read(&tree, context, &mut warnings)?,
         Layout::Ioi => ioi::read(&tree, options, &mut warnings)?,
     };
-    let is_meant = options.states_judging() || (layout == Layout::Icpc && states_rules(options));
     let findings = unread::in_package(&tree, layout, &draft, options, &mut warnings);
-    unread::report(findings, is_meant, &mut warnings)?;
+    unread::report(findings, context.given.states_judging(), &mut warnings)?;
     warnings.extend(unread::cases(all, folder, layout, &draft));
-    draft.pinned_layout = is_also_pairs(all).then_some(layout);
     Ok((complete(&tree, draft, context, warnings)?, origin))
 }
 

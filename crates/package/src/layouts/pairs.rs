@@ -24,8 +24,7 @@ const WORDS: [(&str, &str); 8] = [
 ];
 const ANSWER_EXTENSIONS: [&str; 4] = ["a", "ans", "out", "sol"];
 
-/// `is_meant` says that the uploader asks for pairs, whatever else the files have.
-pub fn read(tree: &Tree, is_meant: bool, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Draft, Error> {
+pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Draft, Error> {
     let mut options: UploadOptions = context.options.clone();
     let mut way = Way::default();
     if let Some(path) = unread::lone_checker(tree, context) {
@@ -34,17 +33,12 @@ pub fn read(tree: &Tree, is_meant: bool, context: Context<'_>, warnings: &mut Ve
         options.checker = Some(path.to_owned());
     }
     let options = &options;
-    if !context.destination.has_pairs() {
-        unread::check_interactor(tree, options)?;
-    }
-    let cases = tree.check_links(|_| true).and_then(|()| find(tree));
-    // With options for the rules, a refusal names the missing answers, and not another judge's settings.
-    let lacks_answers =
-        cases.is_err() && super::states_rules(context.options) && paths(tree).any(|path| path.ends_with(".in"));
-    unread::report(unread::beside_pairs(tree, options), is_meant || lacks_answers, warnings)?;
-    let cases = cases?;
-    warnings.extend(unread::missing_program(tree, options));
-    warnings.extend(unread::points_in_names(&cases, options));
+    unread::check_interactor(tree, context)?;
+    let is_meant = context.given.states_judging() || context.given.layout.is_some();
+    unread::report(unread::beside_pairs(tree, options), is_meant, warnings)?;
+    tree.check_links(|_| true)?;
+    let cases = find(tree)?;
+    unread::check_points_in_names(&cases, options)?;
     let used: BTreeSet<&str> =
         cases.iter().flat_map(|case| case.answer.iter().chain([&case.input])).map(String::as_str).collect();
     let has_program = options.checker.is_some() || options.interactor.is_some();
@@ -67,6 +61,7 @@ pub fn read(tree: &Tree, is_meant: bool, context: Context<'_>, warnings: &mut Ve
         included: included::in_folder(tree, included::is_for_built_in_language, options, warnings)?,
         include_in_runs: true,
         has_samples_first: true,
+        is_pairs: true,
         ..Draft::default()
     };
     draft.sort_samples(context)?;
@@ -75,12 +70,6 @@ pub fn read(tree: &Tree, is_meant: bool, context: Context<'_>, warnings: &mut Ve
 
 pub fn paths(tree: &Tree) -> impl Iterator<Item = &str> {
     tree.below("").filter(|path| !path.starts_with(solutions::FOLDER) && !included::is_for_built_in_language(path))
-}
-
-/// Whether there are `.in` files, and each has either its `.out` or its `.ans`.
-pub fn has_usual_names(tree: &Tree) -> bool {
-    let mut inputs = paths(tree).filter(|path| path.ends_with(".in")).peekable();
-    inputs.peek().is_some() && inputs.all(|input| usual_answers(tree, input).len() == 1)
 }
 
 /// Whether Moodle, Blackboard or Canvas has made the beginning of this path. Canvas puts two ids into it.
@@ -142,8 +131,12 @@ pub fn find(tree: &Tree) -> Result<Vec<Case>, Error> {
     Ok(cases)
 }
 
+/// Whether the name or one of its folders starts with the word `sample` or `samples`. A number may follow that word.
 pub fn is_sample(name: &str) -> bool {
-    name.to_lowercase().split('/').any(|part| part.starts_with("sample"))
+    name.to_lowercase().split('/').any(|part| {
+        let first_word = part.split(|character: char| !character.is_alphanumeric()).next().unwrap_or_default();
+        matches!(first_word.trim_end_matches(|character: char| character.is_ascii_digit()), "sample" | "samples")
+    })
 }
 
 pub fn has_answer(tree: &Tree, input: &str) -> bool {

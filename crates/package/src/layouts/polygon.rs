@@ -52,7 +52,11 @@ pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
         time: limit("time-limit", 1e3),
         memory: limit("memory-limit", f64::from(1 << 20)),
         way,
-        named_files: NamedFiles { input: file("input-file", "stdin"), output: file("output-file", "stdout") },
+        named_files: NamedFiles {
+            input: file("input-file", "stdin"),
+            output: file("output-file", "stdout"),
+            are_required: false,
+        },
         groups,
         checker_points,
         solutions: problem.all("assets/solutions/solution").into_iter().filter_map(|one| solution(tree, one)).collect(),

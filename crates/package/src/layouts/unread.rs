@@ -9,10 +9,12 @@ use serde_json::Value;
 use super::pairs;
 use crate::draft::{Case, Draft};
 use crate::groups::PointsOption;
-use crate::tree::{Tree, split_extension, split_folder};
+use crate::tree::{PACKAGE_FILES, Tree, split_extension, split_folder};
 use crate::{Context, Error, included, programs, refuse, some_of};
 
-const FINDINGS_MAX: usize = 5;
+pub const FINDINGS_MAX: usize = 5;
+/// These belong to the ICPC format, even if they're in the wrong folder.
+const ICPC_SETTINGS: [&str; 3] = [".timelimit", "test_group.yaml", "testdata.yaml"];
 const INFO_BYTES_MAX: usize = 1 << 20;
 const AS_PAIRS: &str = "; to take the files as plain pairs, give the option layout=pairs, and the rules as options";
 /// How the folders begin in which a package keeps what looks like cases or checkers, but judges no submission.
@@ -21,7 +23,7 @@ const SKIPPED_FOLDERS: &str = "additional_file/ answer_validators/ att/ attachme
                                input_validators/ output_validators/ problem_statement/ sol/ solution statement \
                                submissions/";
 
-/// Refuses the upload for the first finding, or only warns if the options show that the uploader means it.
+/// Refuses the upload for the first finding, or only warns if the upload's own options say how to judge.
 pub fn report(findings: Vec<String>, is_meant: bool, warnings: &mut Vec<String>) -> Result<(), Error> {
     if let Some(finding) = findings.first().filter(|_| !is_meant) {
         refuse!("{finding}");
@@ -32,15 +34,19 @@ pub fn report(findings: Vec<String>, is_meant: bool, warnings: &mut Vec<String>)
 
 pub fn beside_pairs(tree: &Tree, options: &UploadOptions) -> Vec<String> {
     let advice = if options.layout.is_some() { "" } else { AS_PAIRS };
-    let settings = pairs::paths(tree).filter_map(|path| foreign_settings(tree, path).or_else(|| named_file(path)));
-    let programs = pairs::paths(tree).filter_map(|path| unused_program(path, options));
-    settings.chain(programs).take(FINDINGS_MAX).map(|finding| finding + advice).collect()
+    let is_replaced = |path: &&str| path.ends_with(".timelimit") && options.time_limit_ms.is_some();
+    let paths = || pairs::paths(tree).filter(|path| !is_replaced(path));
+    let settings = paths().filter_map(|path| foreign_settings(tree, path).or_else(|| named_file(path)));
+    let programs = paths().filter_map(|path| unused_program(path, options));
+    let findings = settings.chain(programs).take(FINDINGS_MAX).map(|finding| finding + advice);
+    findings.chain(missing_program(tree, options)).collect()
 }
 
 /// Refuses an interactor beside an unused checker. Such an interactor often only records, and so accepts every program.
-pub fn check_interactor(tree: &Tree, options: &UploadOptions) -> Result<(), Error> {
-    let is_decided =
-        options.layout.is_some() || options.checker.is_some() || options.ignore_interactor_file == Some(true);
+pub fn check_interactor(tree: &Tree, context: Context<'_>) -> Result<(), Error> {
+    let Context { options, given, .. } = context;
+    let has_checker = options.checker.is_some() || lone_checker(tree, context).is_some();
+    let is_decided = has_checker || given.layout.is_some() || given.ignore_interactor_file == Some(true);
     if is_decided || options.interactor.is_none() || options.convention == Some(Convention::Icpc) {
         return Ok(());
     }
@@ -54,8 +60,8 @@ pub fn check_interactor(tree: &Tree, options: &UploadOptions) -> Result<(), Erro
 
 /// The only checker beside pairs, if it uses testlib, and neither options nor settings say how to judge.
 pub fn lone_checker<'a>(tree: &'a Tree, context: Context<'_>) -> Option<&'a str> {
-    let options = context.options;
-    let is_decided = options.layout.is_some() || options.checker.is_some() || options.comparison.is_some();
+    let Context { options, given, .. } = context;
+    let is_decided = options.layout.is_some() || options.checker.is_some() || given.comparison.is_some();
     let cannot_follow = options.ignore_interactor_file == Some(true)
         || options.convention == Some(Convention::Icpc)
         || (options.interactor.is_some() && context.lacks(Feature::Testlib));
@@ -146,20 +152,18 @@ pub fn in_package(
 ) -> Vec<String> {
     let mut findings = Vec::new();
     if layout != Layout::Icpc && tree.below(included::FOLDER).any(included::is_for_built_in_language) {
-        warnings.push("include/ is not used, because only pairs and ICPC packages have that folder".to_owned());
+        let finding = "include/ isn't used, because only pairs and ICPC packages have that folder; move its files to where \
+                       the package's format expects them";
+        findings.push(finding.to_owned());
     }
-    if layout == Layout::Icpc && !tree.has("problem.yaml") {
-        let on_top = tree.below("").filter(|path| !path.contains('/') && *path != ".timelimit");
-        warnings.extend(on_top.filter_map(|path| foreign_settings(tree, path)));
+    if layout == Layout::Icpc && !PACKAGE_FILES.iter().any(|name| tree.has(name)) {
+        let on_top = tree.below("").filter(|path| !path.contains('/') && !ICPC_SETTINGS.contains(path));
+        let settings = on_top.filter_map(|path| foreign_settings(tree, path));
+        findings.extend(settings.map(|finding| format!("{finding}; write them as problem.yaml")));
     }
     if draft.way.programs().is_empty() {
         let unused = unused_programs(tree, layout, draft, options, warnings).into_iter();
         findings.extend(unused.map(|finding| format!("{finding}; to ignore it, give the option comparison")));
-        if !tree.has("problem.yaml") && tree.has_below("output_validators/") {
-            let finding = "output_validators/ needs a problem.yaml; add one with `validation: custom`, \
-                           `validation: custom interactive` or `validation: default`";
-            findings.push(finding.to_owned());
-        }
     }
     if draft.cases.iter().all(|case| case.is_sample) && tree.has_below("generators/") {
         findings.push("there are only samples, and generators/ is not run; generate the secret cases first".to_owned());
@@ -186,23 +190,24 @@ fn named_file(path: &str) -> Option<String> {
     })
 }
 
-/// A warning if cases have their points in their names, as in HUSTOJ's `a[70].in`, and no option gives each its own.
-pub fn points_in_names(cases: &[Case], options: &UploadOptions) -> Option<String> {
+/// Rejects cases that have their points in their names, as in HUSTOJ's `a[70].in`, unless an option gives each its own.
+pub fn check_points_in_names(cases: &[Case], options: &UploadOptions) -> Result<(), Error> {
     let given = options.points.as_deref().map(PointsOption::parse);
     if matches!(given, Some(Ok(PointsOption::ByPattern(_) | PointsOption::None))) {
-        return None;
+        return Ok(());
     }
-    cases.iter().find_map(|Case { name, .. }| {
-        let points: u32 = name.rsplit_once('[')?.1.split_once(']')?.0.parse().ok()?;
-        Some(format!(
+    let points_in = |name: &str| name.rsplit_once('[')?.1.split_once(']')?.0.parse::<u32>().ok();
+    match cases.iter().find_map(|case| Some((&case.name, points_in(&case.name)?))) {
+        Some((name, points)) => refuse!(
             "the points in the names of cases such as {name} are not read; list each case in the option points, as \
-             in {name}={points}"
-        ))
-    })
+             in {name}={points}, or give points=none"
+        ),
+        None => Ok(()),
+    }
 }
 
-/// A warning if HOJ's file `info` asks for a checker or interactor, and no option names one.
-pub fn missing_program(tree: &Tree, options: &UploadOptions) -> Option<String> {
+/// A finding if HOJ's file `info` asks for a checker or interactor, and no option names one.
+fn missing_program(tree: &Tree, options: &UploadOptions) -> Option<String> {
     pairs::paths(tree).filter(|path| split_folder(path).1 == "info").find_map(|path| {
         let info: Value = serde_json::from_str(&tree.text(path, INFO_BYTES_MAX).ok()?).ok()?;
         let (program, given) = match info["mode"].as_str()? {
@@ -231,7 +236,7 @@ fn settings_format(tree: &Tree, path: &str) -> Option<&'static str> {
         "problem.conf" => Some("UOJ"),
         "init.yml" | "init.yaml" => Some("DMOJ"),
         "data.yml" | "data.yaml" => Some("SYZOJ"),
-        // Another spelling is a near miss, which must not cause a refusal.
+        // Another spelling is reported as a near miss.
         ".timelimit" if path.ends_with(".timelimit") => Some("DOMjudge"),
         "testdata.yaml" | "test_group.yaml" | "problem.yaml" => Some("a package"),
         "config.yml" | "config.yaml" if has_any(&["timeLimit", "memoryLimit", "subtaskId"]) => Some("Luogu"),

@@ -33,7 +33,7 @@ use uuid::Uuid;
 use crate::db::sql::{decoded, sql};
 use crate::{Pool, StoreResult};
 
-/// One version of a problem. It never changes, so it may be cached.
+/// One version of a problem. Only the record of its options can change, so it may be cached for judging.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 pub struct Version {
     pub id: Uuid,
@@ -58,7 +58,8 @@ impl Version {
             // The upload of this version knew none of the other details.
             None => own.samples == details.samples && own.is_open == details.is_open && !is_named,
             Some(_) => {
-                *own == Details { options: own.options.clone(), jury_files: own.jury_files.clone(), ..details.clone() }
+                let Details { options, stated, jury_files, .. } = own.clone();
+                *own == Details { options, stated, jury_files, ..details.clone() }
             }
         };
         has_details && self.definition == *definition

@@ -45,7 +45,7 @@ pub async fn add_version(pool: &Pool, new: NewVersion<'_>) -> StoreResult<Additi
                     return Ok(Addition::Overtaken);
                 }
                 Some(current) if current.has_content(new.definition, new.details) => {
-                    return Ok(Addition::Unchanged(current));
+                    return record_options(connection, current, new.details).await.map(Addition::Unchanged);
                 }
                 Some(current) => current.number + 1,
                 None => super::deletion::next_number(connection, new.tenant, new.problem_id).await?,
@@ -59,6 +59,28 @@ pub async fn add_version(pool: &Pool, new: NewVersion<'_>) -> StoreResult<Additi
             Ok(Addition::Added(version))
         })
         .await
+}
+
+/// The next upload keeps these options, even though they didn't change anything this time. An upload without any, such
+/// as that of a download, leaves the record as it is.
+async fn record_options(
+    connection: &mut AsyncPgConnection,
+    mut current: Version,
+    new: &Details,
+) -> StoreResult<Version> {
+    let has_options = new.options.as_ref().is_some_and(|options| !options.is_empty());
+    let details = Details { options: new.options.clone(), stated: new.stated.clone(), ..current.details.clone() };
+    // Without any record, the version's other details aren't known either.
+    if has_options && current.details.options.is_some() && details != current.details {
+        let statement = sql!(
+            "update problem_versions set details = {details} where id = {id}",
+            details = json!(details),
+            id = current.id
+        );
+        statement.execute(connection).await?;
+        current.details = details;
+    }
+    Ok(current)
 }
 
 /// Lets one transaction at a time number the versions of a tenant.

@@ -33,7 +33,7 @@ fn upload(site: &TestApp<Processes>, text: &str, options: &[&str]) -> Value {
     for name in ["1.in", "1.out"] {
         fs::write(folder.path().join(name), format!("{text}\n")).unwrap();
     }
-    let words = ["problems", "upload", "p", folder.path().to_str().unwrap()];
+    let words = ["problems", "upload", "p", folder.path().to_str().unwrap(), "--keep-options=false"];
     let limits = ["--time-limit-ms", "20000", "--memory-limit-mib", "256"];
     command(site, &[&words[..], &limits, options].concat())
 }

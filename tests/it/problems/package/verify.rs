@@ -78,7 +78,8 @@ async fn limits_points_and_warnings() {
             &the_checker_gets_an_empty_output,
             &a_grader_scores_several_passes,
             &a_second_pass_must_be_reached,
-            &the_worst_case_decides_in_legacy_packages,
+            &each_icpc_format_has_its_rule,
+            &python_2_is_named,
             &a_manager_talks_to_two_processes,
             &a_manager_that_reads_to_the_end_is_named,
         ],
@@ -143,7 +144,8 @@ async fn the_checker_gets_an_empty_output(service: &TestApp<Processes>) {
     }
 
     let folder = folder(&files_of(format!("{cases}@c.py\nprint('ok')\n").as_bytes()));
-    problems(service, &["upload", "empty", folder.path().to_str().unwrap(), "--checker=c.py"]).await;
+    problems(service, &["upload", "empty", folder.path().to_str().unwrap(), "--checker=c.py", "--convention=heng"])
+        .await;
     let report = problems(service, &["verify", "empty"]).await;
     assert!(report["warnings"].to_string().contains("the input, the program's output and the answer"), "{report:#}");
     assert_eq!(report["passed"], true, "{report:#}");
@@ -189,7 +191,7 @@ async fn an_upload_compiles_its_checker(service: &TestApp<Processes>) {
         let upload = move || run_on(&url, &["problems", "upload", "compiled", &path, "--time-limit-ms=1000"]);
         let output = tokio::task::spawn_blocking(upload).await.unwrap();
         let text = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success(), "{output:?}");
+        assert_eq!(output.status.code(), Some(expected.is_some().into()), "{output:?}");
         assert_eq!(text.contains("does not compile"), expected.is_some(), "{text}");
         assert!(expected.map_or(!text.contains("warning"), |place| text.contains(place)), "{text}");
     }
@@ -262,20 +264,20 @@ async fn a_second_pass_must_be_reached(service: &TestApp<Processes>) {
     }
 }
 
-async fn the_worst_case_decides_in_legacy_packages(service: &TestApp<Processes>) {
+async fn each_icpc_format_has_its_rule(service: &TestApp<Processes>) {
     let crashes_later = "print(0 // (int(input()) - 2))";
     let files = format!(
         "@data/secret/1.in\n1\n@data/secret/1.ans\n1\n@data/secret/2.in\n2\n@data/secret/2.ans\n2\n\
          @submissions/run_time_error/a.py\n{crashes_later}\n\
          @submissions/time_limit_exceeded/a.py\nif input() == '2':\n    while True: pass\n\
-         @submissions/wrong_answer/a.py\n{crashes_later}\n"
+         @submissions/wrong_answer/a.py\n{crashes_later}\n@submissions/wrong_answer/b.py\nprint(1 // (2 - int(input())))\n"
     );
     let first = json!(["wrong_answer", "secret/1"]);
     let crash = json!(["runtime_error", "secret/2"]);
     let timeout = json!(["time_limit_exceeded", "secret/2"]);
     for (format, expected) in [
-        ("legacy", json!([[crash, true], [timeout, true], [crash, false]])),
-        ("2025-09", json!([[first, false], [first, false], [first, true]])),
+        ("legacy", json!([[crash, true], [timeout, true], [first, true], [crash, false]])),
+        ("2025-09", json!([[first, false], [first, false], [crash, false], [crash, false]])),
     ] {
         // The format is the only difference, and it's enough for a new version.
         let limits = "limits: {memory: 256, time_multipliers: {ac_to_time_limit: 5}}";
@@ -286,6 +288,15 @@ async fn the_worst_case_decides_in_legacy_packages(service: &TestApp<Processes>)
             solutions.map(|one| json!([[one["verdict"], one["failing_case"]], one["agrees"]])).collect();
         assert_eq!(outcomes, expected, "{report:#}");
     }
+}
+
+async fn python_2_is_named(service: &TestApp<Processes>) {
+    let files = format!(
+        "{CASES}@submissions/accepted/a.py\nif 1: print input()\n@submissions/accepted/b.py\nprint(raw_input())\n\
+         @submissions/accepted/c.py\nraw_input = input\nprint (raw_input() + 1, 'print x') # print x\n"
+    );
+    let report = verification(service, "python-2", &files, 9000).await;
+    assert!(report["warnings"].to_string().contains("don't run: accepted/a.py, accepted/b.py. "), "{report:#}");
 }
 
 async fn a_manager_talks_to_two_processes(service: &TestApp<Processes>) {

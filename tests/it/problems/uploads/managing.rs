@@ -25,21 +25,13 @@ fn changes(answer: &Value) -> Vec<String> {
     changes.iter().map(Change::to_string).collect()
 }
 
-fn dropped(answer: &Value) -> Vec<&str> {
-    let warnings = answer["warnings"].as_array().unwrap().iter();
-    let mut options: Vec<&str> =
-        warnings.filter_map(|text| Some(text.as_str()?.split_once(" of version")?.0)).collect();
-    options.sort_unstable();
-    options
-}
-
 #[tokio::test]
 async fn a_dry_run_shows_every_change() {
     let database = TestDatabase::fresh().await;
     upload(&database, ONE, OPTIONS);
     let stored = database.row(STORED).await;
     let files = [&TWO[..3], &[("b.out", "7")]].concat();
-    let preview = upload(&database, &files, "--time-limit-ms 800 --dry-run");
+    let preview = upload(&database, &files, "--time-limit-ms 800 --keep-options=false --dry-run");
     let expected = [
         "changed time_limit_ms: 900 → 800",
         "removed time_factor python: 3",
@@ -50,19 +42,18 @@ async fn a_dry_run_shows_every_change() {
     assert_eq!(changes(&preview), expected);
     let lines = json!([{"added": false, "number": 1, "text": "1"}, {"added": true, "number": 1, "text": "7"}]);
     assert_eq!(preview["changed_files"], json!([{"change": 4, "lines": lines}]));
-    let large = upload(&database, &[ONE[0], ("b.out", &"1\n".repeat(2049))], "--keep-options --dry-run");
+    let large = upload(&database, &[ONE[0], ("b.out", &"1\n".repeat(2049))], "--dry-run");
     assert_eq!((changes(&large).len(), &large["changed_files"]), (1, &Value::Null));
-    assert_eq!(dropped(&preview), ["arguments=case_sensitive", "comparison=icpc", "time_factors=py=3"]);
     assert_eq!(database.row(STORED).await, stored);
 
-    let done = upload(&database, &files, "--time-limit-ms 800");
+    let done = upload(&database, &files, "--time-limit-ms 800 --keep-options=false");
     for field in ["version", "changes", "warnings"] {
         assert_eq!(done[field], preview[field]);
     }
     assert_eq!(changes(&command(&database, "problems show p")), expected);
 
-    upload(&database, &[("b.in", b"1"), ("b.out", b"\xfe")], "");
-    let not_text = upload(&database, &[("b.in", b"1"), ("b.out", b"\xff")], "--dry-run");
+    upload(&database, &[("b.in", b"1"), ("b.out", b"\xfe")], "--keep-bytes");
+    let not_text = upload(&database, &[("b.in", b"1"), ("b.out", b"\xff")], "--keep-bytes --dry-run");
     assert_eq!((changes(&not_text).len(), &not_text["changed_files"]), (1, &Value::Null));
 }
 
@@ -71,21 +62,21 @@ async fn changed_points_are_listed() {
     let database = TestDatabase::fresh().await;
     upload(&database, TWO, "--points a=40,b=60");
     assert_eq!(changes(&upload(&database, TWO, "--points a=70,b=60")), ["changed group_points a: 40 → 70"]);
-    assert_eq!(dropped(&upload(&database, TWO, "")), ["points=a=70,b=60"]);
 }
 
 #[tokio::test]
-async fn options_are_kept_on_request() {
+async fn options_are_kept() {
     let database = TestDatabase::fresh().await;
     upload(&database, ONE, OPTIONS);
     command(&database, "problems set p --memory-limit-mib 99");
-    assert_eq!(changes(&upload(&database, TWO, "--keep-options")), ["added case a"]);
+    let again = upload(&database, TWO, "--time-limit-ms 900");
+    assert_eq!(changes(&again), ["added case a"]);
+    let kept = ["arguments=case_sensitive", "comparison=icpc", "memory_limit_mib=99", "time_factors=py=3"];
+    assert_eq!(again["kept_options"], json!(kept));
 
     // As 0.2.0 has stored it.
     let forget = "update problem_versions set details = null";
     database.execute(forget).await;
-    let warned = upload(&database, ONE, &format!("{OPTIONS} --dry-run"));
-    assert_eq!(dropped(&warned), ["memory_limit_mib=99"]);
     let kept = upload(&database, ONE, "--keep-options");
     assert_eq!(changes(&kept), ["changed online_judge: false → true", "removed case a"]);
 
@@ -94,6 +85,17 @@ async fn options_are_kept_on_request() {
     assert_eq!(upload(&database, &with_checker, "--keep-options")["changed"], false);
     database.execute(forget).await;
     assert!(upload(&database, ONE, "--keep-options")["refused"].to_string().contains("give that option again"));
+}
+
+#[tokio::test]
+async fn options_are_recorded_without_a_new_version() {
+    let database = TestDatabase::fresh().await;
+    let upload =
+        |settings, options| upload(&database, &[("1.in", ""), ("1.out", ""), ("config.yaml", settings)], options);
+    upload("time: 1s", "--time-limit-ms 900 --open");
+    assert!(upload("time: 3s", "")["refused"].to_string().contains("time_limit_ms=3000"));
+    assert_eq!(upload("time: 3s", "--time-limit-ms 900")["changed"], false);
+    assert_eq!(changes(&upload("time: 3s", "--open=false")), ["changed open: true → false"]);
 }
 
 #[tokio::test]
@@ -127,7 +129,8 @@ async fn a_download_uploads_unchanged() {
     assert!(command(&database, &download)["refused"].to_string().contains("exists"));
     let again = command(&database, &format!("problems upload p {}", path.display()));
     assert_eq!(again["changed"], false, "{again}");
-    assert_eq!(dropped(&again), [""; 0]);
+    assert_eq!(again["kept_options"], json!([]));
+    assert_eq!(upload(&database, &files, "")["changed"], false, "the options outlive the download");
 }
 
 #[tokio::test]

@@ -4,7 +4,9 @@
 //! [`start`] stores a plan, and [`advance`] takes its next step. VerificationRunner calls that until the end.
 
 mod checker;
+mod deciding_case;
 mod plan;
+mod python_2;
 mod report;
 mod steps;
 mod time_limit;

@@ -95,13 +95,6 @@ impl Entry {
         self.submission.filter(|_| self.ending.is_none()).map(|id| id.0)
     }
 
-    /// In the legacy ICPC format, a solution's folder names its worst case: a crash outranks a timeout, which outranks
-    /// a wrong answer. Everywhere else, it names the first failing case.
-    pub fn is_decided_by_worst_case(&self, version: &Version) -> bool {
-        version.details.is_legacy_icpc()
-            && matches!(self.label, Label::WrongAnswer | Label::TimeLimitExceeded | Label::RunTimeError)
-    }
-
     pub fn request(&self, version: uuid::Uuid, source: String) -> StoredRequest {
         StoredRequest {
             version,

@@ -85,6 +85,7 @@ impl Verification {
         report.add_entries(plan, version);
         report.add_time_limit(plan, version);
         report.add_accepted();
+        report.warnings.extend(warning_of_python_2(plan));
         report.warnings.extend(plan.warnings.iter().cloned());
         report.warnings.extend(row.failure.iter().map(|why| format!("the verification ended early: {why}")));
         let lacks_second_pass = row.is_finished && lacks_second_pass(plan);
@@ -143,6 +144,18 @@ impl Verification {
         }
         self.slowest_accepted = accepted.max_by_key(share).cloned();
     }
+}
+
+fn warning_of_python_2(plan: &Plan) -> Option<String> {
+    let endings = plan.entries.iter().filter_map(|entry| entry.ending.as_ref());
+    let paths =
+        Vec::from_iter(endings.filter(|one| one.fails_as_python_2).map(|one| one.trial.path.as_str())).join(", ");
+    (!paths.is_empty()).then(|| {
+        format!(
+            "these solutions fail because they're written in Python 2, which we don't run: {paths}. Port them, or \
+             rename them to end in .py2 so that they're skipped"
+        )
+    })
 }
 
 /// Whether the accepted solutions of a multi-pass problem passed every case in a single pass.

@@ -13,6 +13,7 @@ use judge_relay_store::problems::{Version, deletion};
 use judge_relay_supervision::catch_item;
 use uuid::Uuid;
 
+use super::deciding_case::Rule;
 use super::plan::{Entry, Plan, Stage};
 use super::trials::Ending;
 use super::{checker, time_limit};
@@ -157,7 +158,7 @@ fn rules(version: &Version, plan: &Plan, stage: Stage) -> Definition {
                 Some(Ok(time_ms)) => time_limit::applied(stored, time_ms),
                 _ => stored.clone(),
             };
-            if plan.in_stage(stage).any(|entry| entry.is_decided_by_worst_case(version)) {
+            if plan.in_stage(stage).any(|entry| Rule::of(version, entry.label).is_some()) {
                 rules.policy = Policy::All;
             }
             rules

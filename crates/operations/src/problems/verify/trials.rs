@@ -10,10 +10,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use super::deciding_case::Rule;
 use super::plan::{Entry, Stage};
+use super::python_2;
 use crate::events::payloads::Details;
+use crate::problems::sources;
 use crate::reports::submissions::current_status::current_status;
-use crate::reports::submissions::details::ReportedCase;
 use crate::{OperationError, Outcome, Session};
 
 /// The result for one solution.
@@ -33,7 +35,7 @@ pub struct Trial {
     #[schema(value_type = Option<f64>)]
     pub max_score: Option<Points>,
     pub agrees: bool,
-    /// The first failing case. For a wrong solution in a legacy ICPC package, it's the first of the worst failures.
+    /// The first failing case. For a wrong solution in an ICPC package, it's the failure that decides `agrees`.
     pub failing_case: Option<String>,
     /// The time taken by the slowest case.
     pub time_ms: Option<i64>,
@@ -55,6 +57,8 @@ pub struct Ending {
     /// Each case was accepted, or earned a part of its points.
     pub has_passed_all_cases: bool,
     pub has_checker_failed: bool,
+    #[serde(default)]
+    pub fails_as_python_2: bool,
     /// The most passes that any case took. `None` unless the judger counted them.
     #[serde(default)]
     pub most_passes: Option<u64>,
@@ -85,10 +89,12 @@ impl Ending {
         let is_last_accepted = cases.get(entry.index).is_some_and(|case| case.kind.as_deref() == Some("Accepted"));
         let accepts_empty = entry.stage == Stage::EmptyOutput && is_last_accepted;
         let verdict = verdict.map(|first| if accepts_empty { Verdict::Accepted } else { first });
-        let worst = worst_case(&cases).filter(|_| verdict.is_some() && entry.is_decided_by_worst_case(version));
-        let verdict = worst.map(|(_, verdict)| verdict).or(verdict);
+        let verdicts = cases.iter().enumerate().filter_map(|(index, case)| Some((index, case.verdict.parse().ok()?)));
+        let rule = Rule::of(version, entry.label).filter(|_| verdict.is_some());
+        let deciding = rule.and_then(|rule| rule.apply(entry.label, &Vec::from_iter(verdicts)));
+        let verdict = deciding.map(|(_, verdict)| verdict).or(verdict);
         let first_failing = cases.iter().position(|case| case.kind.as_deref() != Some("Accepted"));
-        let failing_index = worst.map(|(index, _)| index).or(first_failing);
+        let failing_index = deciding.map(|(index, _)| index).or(first_failing);
         let compile_message = compile_message.filter(|text| !text.trim().is_empty());
         let explanation = explanations.into_iter().find(|one| Some(one.case) == failing_index.map(|index| index + 1));
         let has_checker_failed = checker_failure.is_some();
@@ -129,15 +135,21 @@ impl Ending {
         };
         let compile_message = compile_message.filter(|_| entry.stage == Stage::Compile);
         let most_passes = most_passes(&report);
-        Ok(Ending { trial, has_passed_all_cases, has_checker_failed, most_passes, compile_message })
+        let fails_as_python_2 = fails_as_python_2(session, version, entry, &trial).await?;
+        Ok(Ending { trial, has_passed_all_cases, has_checker_failed, fails_as_python_2, most_passes, compile_message })
     }
 }
 
-/// The index and the verdict of the first case with the most severe failure.
-fn worst_case(cases: &[ReportedCase]) -> Option<(usize, Verdict)> {
-    let verdicts = || cases.iter().enumerate().filter_map(|(index, case)| Some((index, case.verdict.parse().ok()?)));
-    let worst_first = [Label::RunTimeError, Label::TimeLimitExceeded, Label::WrongAnswer];
-    worst_first.into_iter().find_map(|label| verdicts().find(|(_, verdict)| label.agrees_with(*verdict)))
+/// Whether a solution that disagrees with its folder has crashed, and is written in Python 2.
+async fn fails_as_python_2(session: Session<'_>, version: &Version, entry: &Entry, trial: &Trial) -> Outcome<bool> {
+    let has_crashed = !trial.agrees && matches!(trial.verdict, Some(Verdict::RuntimeError | Verdict::CompileError));
+    let is_solution = matches!(entry.stage, Stage::Measure | Stage::Solutions);
+    match version.definition.solutions.get(entry.index).filter(|_| is_solution && has_crashed) {
+        Some(solution) if solution.program.language == "python" => {
+            Ok(python_2::is_used_by(&sources::text(session, &solution.program).await?))
+        }
+        _ => Ok(false),
+    }
 }
 
 fn most_passes(report: &Value) -> Option<u64> {

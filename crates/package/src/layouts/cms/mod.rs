@@ -10,8 +10,8 @@ use crate::judging::{Jury, Way};
 use crate::programs::{self, Source};
 use crate::solutions::{self, Candidate};
 use crate::tree::{Tree, split_extension, split_folder, stem_of};
-use crate::yaml::{self, Settings};
-use crate::{Error, groups, refuse, some_of, unsupported};
+use crate::yaml::Settings;
+use crate::{Context, Error, groups, refuse, some_of, unknown_keys, unsupported};
 
 pub const SETTINGS: &str = "task.yaml";
 
@@ -20,15 +20,18 @@ const OUTPUT_ONLY_KEYS: [&str; 3] = ["output_only", "output_only_testcases", "ou
 const HARMLESS_KEYS: &str = "feedback_level max_submission_number max_user_test_number min_submission_interval \
                              min_user_test_interval primary_language public_testcases risultati \
                              score_precision version";
+/// A misspelling of one of these changes verdicts or scores.
+const JUDGING_KEYS: &str = "infile memory_limit outfile";
 
-pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) -> Result<Draft, Error> {
+pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Draft, Error> {
+    let options = context.options;
     tree.check_links(|path| matches!(path, "check" | "cor" | "gen" | "sol"))?;
     let mut settings = Settings::read(tree, SETTINGS)?;
     let is_on = |key: &&str| settings.fields.get(*key).is_some_and(|value| !value.is_off());
     if let Some(key) = OUTPUT_ONLY_KEYS.into_iter().find(is_on) {
         return Err(unsupported(&settings.place(key), "an output-only task"));
     }
-    let way = way(tree, &mut settings, options)?;
+    let way = way(tree, &mut settings, context.given)?;
     let has_manager = matches!(way, Way::Manager(..));
     let subtasks = subtasks::read(tree, &mut settings, warnings)?;
     let cases =
@@ -38,6 +41,7 @@ pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) ->
     let named_files = NamedFiles {
         input: named_file(&mut settings, "infile", "input.txt")?,
         output: named_file(&mut settings, "outfile", "output.txt")?,
+        are_required: false,
     };
     let driver = if has_manager { "stub" } else { "grader" };
     let included = graders(tree, &["sol/"], &[driver], submission_name, warnings)?;
@@ -61,7 +65,8 @@ pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) ->
         warnings.push(score_mode_warning(SETTINGS, &mode));
     }
     settings.fields.retain(|key, _| !key.starts_with("token_"));
-    yaml::warn_of_unknown(&settings.finish(&[], HARMLESS_KEYS)?, warnings);
+    let has_time_limit = draft.time.is_some() || options.time_limit_ms.is_some();
+    unknown_keys::report(&settings.finish(&[], HARMLESS_KEYS)?, JUDGING_KEYS, has_time_limit, warnings)?;
     Ok(draft)
 }
 

@@ -9,8 +9,8 @@ use regex_lite::RegexBuilder;
 use super::SETTINGS;
 use crate::groups::{self, StatedGroup, Worth, parse_points};
 use crate::tree::Tree;
-use crate::yaml::{self, Settings, Yaml};
-use crate::{Error, check_case_count, refuse, text, unsupported};
+use crate::yaml::{Settings, Yaml};
+use crate::{Error, check_case_count, refuse, text, unknown_keys, unsupported};
 
 const GEN: &str = "gen/GEN";
 const GEN_BYTES_MAX: usize = 1 << 20;
@@ -70,8 +70,13 @@ pub fn read(tree: &Tree, settings: &mut Settings, warnings: &mut Vec<String>) ->
 
 fn by_generator_list(text: &str, warnings: &mut Vec<String>) -> Result<Subtasks, Error> {
     let mut subtasks = Subtasks::default();
-    if let Some((number, _)) = (1..).zip(text.lines()).find(|(_, line)| is_misspelt_subtask(line)) {
-        warnings.push(format!("{GEN}: line {number} is only a comment; a subtask begins with `# ST: 30`"));
+    if let Some((number, line)) = (1..).zip(text.lines()).find(|(_, line)| is_misspelt_subtask(line)) {
+        let finding = format!("{GEN}: line {number} is only a comment; a subtask begins with `# ST: 30`");
+        // Among real subtasks, `# st 2` is probably a heading.
+        if line.contains(':') || !text.contains("ST:") {
+            refuse!("{finding}");
+        }
+        warnings.push(finding);
     }
     for line in text.lines() {
         let (command, comment) = line.split_once('#').unwrap_or((line, ""));
@@ -116,7 +121,7 @@ fn by_score_type(settings: &mut Settings, case_count: usize, warnings: &mut Vec<
                 };
                 subtasks.add(Worth::Together(GroupRule::All, points), cases)?;
             }
-            yaml::warn_of_unknown(&unknown, warnings);
+            unknown_keys::warn(&unknown, warnings);
         }
         ("Sum" | "GroupMin", _) => return Err(malformed(&place)),
         (other, _) => return Err(unsupported(&settings.place("score_type"), &format!("scoring by {other:.40}"))),

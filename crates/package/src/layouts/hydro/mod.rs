@@ -1,5 +1,6 @@
 //! Problems of Hydro: a `config.yaml` beside the test data. An export keeps both in `testdata/`.
 
+mod checker_needs;
 mod subtasks;
 mod time_rates;
 
@@ -12,8 +13,8 @@ use crate::draft::{Draft, Stated};
 use crate::included::{ByLanguage, Files};
 use crate::judging::{After, Jury, Way};
 use crate::tree::{Tree, split_folder};
-use crate::yaml::{self, Settings, Yaml};
-use crate::{Context, Error, groups, refuse, solutions, unsupported};
+use crate::yaml::{Settings, Yaml};
+use crate::{Context, Error, groups, refuse, solutions, unknown_keys, unsupported};
 
 const SETTINGS: [&str; 2] = ["config.yaml", "config.yml"];
 /// One of these tells Hydro's settings from other files of the same name.
@@ -27,7 +28,9 @@ const UNSUPPORTED_KEYS: [(&str, &str); 5] = [
     ("redirect", "the data of another problem"),
     ("template", "code that is added to submissions"),
 ];
-const HARMLESS_KEYS: &str = "checker checker_type detail judge_extra_files validator";
+const HARMLESS_KEYS: &str = "checker checker_type detail judge_extra_files subtasks validator";
+/// A misspelling of one of these, or one of them in the wrong place, changes verdicts or scores.
+const JUDGING_KEYS: &str = "cases checker checker_type filename input memory memory_limit output subtasks";
 
 /// The standard checkers of testlib that the ICPC comparison can stand for, with its arguments.
 const STANDARD_CHECKERS: [(&str, &str); 8] = [
@@ -69,6 +72,7 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         refuse!("config.ini has settings of Vijos, which are not read; write them as config.yaml");
     }
     let mut settings = Settings::read(tree, path.unwrap_or(SETTINGS[0]))?;
+    let has_time_limit = settings.fields.contains_key("time") || options.time_limit_ms.is_some();
     let (way, arguments) = way(tree, &mut settings, context, warnings)?;
     let stem = settings.text("filename")?;
     let file = |extension| stem.as_ref().map(|stem| format!("{stem}.{extension}"));
@@ -86,7 +90,7 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     }
     let included = extra_files(tree, &mut settings)?;
     unknown.extend(settings.finish(&UNSUPPORTED_KEYS, HARMLESS_KEYS)?);
-    yaml::warn_of_unknown(&unknown, warnings);
+    unknown_keys::report(&unknown, JUDGING_KEYS, has_time_limit, warnings)?;
     let mut groups = groups::flatten(subtasks.groups, &subtasks.cases)?;
     if !subtasks.are_stated && context.lacks(Feature::Scores) {
         warnings.push("the judge or a replica lacks scores, so Hydro's default of 100 points is not used".to_owned());
@@ -99,7 +103,7 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         memory: Some(memory),
         way,
         arguments,
-        named_files: NamedFiles { input: file("in"), output: file("out") },
+        named_files: NamedFiles { input: file("in"), output: file("out"), are_required: stem.is_some() },
         groups,
         checker_points: Some(CheckerPoints::Hydro),
         included,
@@ -147,8 +151,12 @@ fn way(
         None | Some("default") => {}
         Some("interactive") => {
             let path = find(tree, &settings.place("interactor"), &program_name(settings, "interactor")?)?;
+            let interactor = Jury::at(path, testlib);
+            if context.given.interactor.is_none() {
+                check_needs(tree, settings, &interactor)?;
+            }
             // Hydro ignores the interactor's file, and any checker.
-            return Ok((Way::Interactor(Jury::at(path, testlib), After::Nothing), Vec::new()));
+            return Ok((Way::Interactor(interactor, After::Nothing), Vec::new()));
         }
         Some("submit_answer") => {
             return Err(unsupported(&settings.place("type"), "an output-only task (submit_answer)"));
@@ -162,13 +170,25 @@ fn way(
              accept an empty output; make sure that the option checker names the wrapper of docs/reference/formats.md",
             settings.place("checker_type")
         );
-        if !context.options.states_judging() {
+        if !context.given.states_judging() {
             refuse!("{finding}");
         }
         warnings.extend(context.options.checker.is_some().then_some(finding));
     }
-    let convention = match checker_type.as_deref() {
-        _ if context.options.states_judging() => return Ok((Way::default(), Vec::new())),
+    match output_check(tree, settings, checker_type.as_deref(), testlib) {
+        Err(Error::Refused(_)) if context.given.states_judging() => Ok((Way::default(), Vec::new())),
+        other => other,
+    }
+}
+
+/// The comparison or the checker, and its arguments.
+fn output_check(
+    tree: &Tree,
+    settings: &mut Settings,
+    checker_type: Option<&str>,
+    testlib: Convention,
+) -> Result<(Way, Vec<String>), Error> {
+    let convention = match checker_type {
         None if settings.fields.get("checker").is_some_and(|checker| !checker.is_off()) => {
             refuse!("{} needs a checker_type; add testlib, or default to ignore the checker", settings.place("checker"))
         }
@@ -184,7 +204,14 @@ fn way(
         return Ok((Way::IcpcComparison, arguments.split_whitespace().map(str::to_owned).collect()));
     }
     let name = if name.contains('.') { name } else { format!("{name}.cpp") };
-    Ok((Way::Checker(Jury::at(find(tree, &settings.place("checker"), &name)?, convention)), Vec::new()))
+    let checker = Jury::at(find(tree, &settings.place("checker"), &name)?, convention);
+    check_needs(tree, settings, &checker)?;
+    Ok((Way::Checker(checker), Vec::new()))
+}
+
+fn check_needs(tree: &Tree, settings: &mut Settings, jury: &Jury) -> Result<(), Error> {
+    let extra_files = settings.words("judge_extra_files")?.unwrap_or_default();
+    checker_needs::check(tree, jury, &extra_files, &settings.place("judge_extra_files"))
 }
 
 fn program_name(settings: &mut Settings, key: &str) -> Result<String, Error> {

@@ -10,18 +10,8 @@ const HARMLESS_COMMANDS: [&str; 3] = ["chmod", "exit", "set"];
 const TO_OWN_FOLDER: [&str; 3] = ["cd $(dirname $0)", "cd ${0%/*}", "cd `dirname $0`"];
 /// Flags that don't change what a correct program does, as whole words and as prefixes.
 const HARMLESS_FLAGS: [&str; 7] = ["-g", "-lm", "-pie", "-pipe", "-pthread", "-s", "-w"];
-const HARMLESS_PREFIXES: [&str; 10] = [
-    "-D_FORTIFY_SOURCE",
-    "-O",
-    "-W",
-    "-fPIE",
-    "-fstack-protector",
-    "-march=",
-    "-mtune=",
-    "-pedantic",
-    "-static",
-    "-std=",
-];
+const HARMLESS_PREFIXES: [&str; 9] =
+    ["-D_FORTIFY_SOURCE", "-O", "-W", "-fPIE", "-fstack-protector", "-march=", "-mtune=", "-pedantic", "-static"];
 /// With these characters, a shell does more than split a line into words.
 const SHELL_SYNTAX: [char; 7] = ['$', '`', ';', '&', '|', '<', '>'];
 
@@ -33,17 +23,29 @@ pub enum UnsupportedScript {
     Argument(String),
 }
 
-/// Returns the script's `-D` and `-U` flags as `#define` and `#undef` lines.
-pub fn macros(script: &str) -> Result<String, UnsupportedScript> {
+/// What a script's flags change in the program.
+pub struct Flags {
+    /// `-D` and `-U`, as `#define` and `#undef` lines.
+    pub macros: String,
+    /// The value of `-std=`.
+    pub standard: Option<String>,
+}
+
+pub fn flags(script: &str) -> Result<Flags, UnsupportedScript> {
     let words = only_command(script).ok_or(UnsupportedScript::NotOneCompilation)?;
     let mut words = words.iter().map(String::as_str).skip_while(|word| *word == "exec");
     if !words.next().is_some_and(is_compiler) {
         return Err(UnsupportedScript::NotOneCompilation);
     }
     let mut macros = String::new();
+    let mut standard = None;
     let mut output = None;
     while let Some(word) = words.next() {
         if is_harmless(word) {
+            continue;
+        }
+        if let Some(name) = word.strip_prefix("-std=").filter(|name| is_standard(name)) {
+            standard = Some(name.to_owned());
             continue;
         }
         let unsupported = || UnsupportedScript::Argument(word.to_owned());
@@ -60,7 +62,11 @@ pub fn macros(script: &str) -> Result<String, UnsupportedScript> {
             _ => return Err(unsupported()),
         }
     }
-    if matches!(output, Some("run" | "./run")) { Ok(macros) } else { Err(UnsupportedScript::NotOneCompilation) }
+    if matches!(output, Some("run" | "./run")) {
+        Ok(Flags { macros, standard })
+    } else {
+        Err(UnsupportedScript::NotOneCompilation)
+    }
 }
 
 /// The words of the script's one command that matters.
@@ -83,6 +89,12 @@ fn only_command(script: &str) -> Option<Vec<String>> {
 fn is_compiler(path: &str) -> bool {
     let name = path.rsplit('/').next().unwrap_or(path);
     COMPILERS.contains(&name.trim_end_matches(|character| matches!(character, '0'..='9' | '.' | '-')))
+}
+
+/// Such as `c99` or `gnu++2a`.
+fn is_standard(name: &str) -> bool {
+    let year = ["c++", "gnu++", "c", "gnu"].iter().find_map(|family| name.strip_prefix(family));
+    year.is_some_and(|year| year.len() == 2 && year.bytes().all(|byte| byte.is_ascii_alphanumeric()))
 }
 
 fn is_harmless(word: &str) -> bool {

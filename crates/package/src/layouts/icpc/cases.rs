@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Kind;
 use crate::draft::Case;
-use crate::tree::Tree;
+use crate::tree::{Tree, split_extension};
 use crate::yaml::Settings;
 use crate::{Error, options, refuse, some_of, unsupported};
 
@@ -37,6 +37,10 @@ pub fn read(tree: &Tree, is_interactive: bool, warnings: &mut Vec<String>) -> Re
     if let Some(path) = paths().find(|path| path.contains(".files/")) {
         return Err(unsupported(path, "files beside the submission (.files)"));
     }
+    let misnamed = some_of(paths().filter(|path| is_misnamed(tree, path)));
+    if !misnamed.is_empty() {
+        refuse!("these files look like cases, but their names must end in .in or .ans: {misnamed}; rename them");
+    }
     let mut stems: Vec<&str> = paths().filter_map(|path| path.strip_suffix(".in")).collect();
     stems.sort_by(|one, other| one.split('/').cmp(other.split('/')));
     let case = |stem: &&str| Case {
@@ -62,17 +66,23 @@ pub fn read(tree: &Tree, is_interactive: bool, warnings: &mut Vec<String>) -> Re
         );
     }
     let lacks_input = |path: &&str| path.strip_suffix(".ans").is_some_and(|stem| !tree.has(&format!("{stem}.in")));
-    let lone_answers = some_of(paths().filter(lacks_input));
+    let lone_answers = some_of(tree.below("data/secret/").filter(lacks_input));
+    if !lone_answers.is_empty() {
+        refuse!(
+            "the input is missing for {lone_answers}; add or generate it, because wrong programs could pass without it"
+        );
+    }
+    let lone_answers = some_of(tree.below("data/sample/").filter(lacks_input));
     if !lone_answers.is_empty() {
         warnings.push(format!("these answers have no input and are not used: {lone_answers}"));
     }
-    let has_second_extension =
-        |path: &&str| [".in.txt", ".ans.txt", ".in.rtf", ".ans.rtf"].iter().any(|end| path.ends_with(end));
-    let misnamed = some_of(paths().filter(has_second_extension));
-    if !misnamed.is_empty() {
-        warnings.push(format!("these files are no cases, because they do not end with .in or .ans: {misnamed}"));
-    }
     Ok(cases)
+}
+
+/// Whether an editor has added an extension to a case's file. Next to the real file, it's only a copy.
+fn is_misnamed(tree: &Tree, path: &str) -> bool {
+    let (meant, added) = split_extension(path);
+    matches!(added, "txt" | "rtf") && matches!(split_extension(meant).1, "in" | "ans") && !tree.has(meant)
 }
 
 /// By the index of a sample, the text of its `.out`, which submitters see in place of its `.ans`.

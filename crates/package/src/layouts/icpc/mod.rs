@@ -14,15 +14,19 @@ use judge_relay_judging::problem::graders::Folders;
 use judge_relay_judging::problem::scoring::Group;
 use judge_relay_judging::problem::{CheckerPoints, Convention, Policy, TimeRule};
 
+use self::build_script::Flags;
 use self::domjudge::Ini;
 use self::repeats::Merged;
 use self::scoring::Scoring;
+use super::unread;
 use crate::draft::{Case, Defaults, Draft, Stated};
 use crate::judging::{After, Jury, Way};
 use crate::programs::Source;
 use crate::tree::{Tree, split_extension, split_folder};
-use crate::yaml::{self, Settings, Yaml};
-use crate::{Context, Error, groups, included, languages, programs, refuse, solutions, some_of, unsupported};
+use crate::yaml::{Settings, Yaml};
+use crate::{
+    Context, Error, groups, included, languages, programs, refuse, solutions, some_of, unknown_keys, unsupported,
+};
 
 const DEFAULTS: Defaults = Defaults { policy: Policy::Fuse, memory_mib: 2048, output_mib: 8 };
 
@@ -39,11 +43,17 @@ const HARMLESS_KEYS: &str = "author credits embargo_until keywords license right
 /// This only bounds the solutions that are too slow.
 const HARMLESS_LIMITS: &str = "time_safety_margin";
 
+/// A misspelling of one of these, or one of them in the wrong file, changes verdicts or scores.
+const JUDGING_KEYS: &str = "accept_score grader_flags limits max_score memory memory_limit output_validator_args \
+                            output_validator_flags require_pass score_aggregation validation validator_flags";
+
 /// What `problem.yaml` says about the kind of problem.
 #[derive(Clone, Copy, Default)]
 struct Kind {
     is_legacy: bool,
     is_custom: bool,
+    /// It says `validation: default`.
+    declines_validator: bool,
     is_interactive: bool,
     has_passes: bool,
     is_scored: bool,
@@ -59,8 +69,8 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     let mut kind = kind(&mut settings)?;
     kind.has_legacy_scores = kind.is_scored && scoring::has_legacy_keys(tree, kind.is_legacy);
     let mut ini = Ini::read(tree, warnings)?;
-    ini.take_programs(tree, &mut kind, warnings)?;
-    let way = way(tree, kind, warnings)?;
+    ini.take_programs(tree, &mut kind)?;
+    let way = way(tree, kind, context, warnings)?;
     if tree.has_below("static_validator/") {
         return Err(unsupported("the folder static_validator/", "static validation"));
     }
@@ -83,10 +93,12 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     unknown.extend(limits.finish(&[], HARMLESS_LIMITS)?);
     let cases = cases::read(tree, kind.is_interactive, warnings)?;
     let of_cases = cases::arguments(tree, &cases, kind, &mut unknown, warnings)?;
+    let has_time_limit = time.is_some() || context.options.time_limit_ms.is_some();
+    unknown_keys::report(&unknown, JUDGING_KEYS, has_time_limit, warnings)?;
     let Scored { cases, places, groups, folders, checker_points } = if kind.is_scored
         && context.options.points.is_none()
     {
-        unknown.extend(unused_keys::find(tree, kind.has_legacy_scores));
+        unknown_keys::warn(&unused_keys::find(tree, kind.has_legacy_scores)?, warnings);
         scored(tree, cases, &of_cases, kind, context)?
     } else {
         Scored { places: (0..cases.len()).collect(), cases, groups: Vec::new(), folders: None, checker_points: None }
@@ -102,7 +114,6 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     } else {
         case_arguments.extend(places.into_iter().zip(of_cases).filter(|(_, words)| !words.is_empty()));
     }
-    yaml::warn_of_unknown(&unknown, warnings);
     let solutions = solutions::in_folders(tree)?;
     let defaults = DEFAULTS;
     Ok(Draft {
@@ -222,7 +233,8 @@ fn kind(settings: &mut Settings) -> Result<Kind, Error> {
         let place = format!("problem.yaml: {key}");
         for word in settings.text(key)?.unwrap_or_default().split_whitespace() {
             match word {
-                "pass-fail" | "default" => {}
+                "pass-fail" => {}
+                "default" => kind.declines_validator = true,
                 "custom" => kind.is_custom = true,
                 "interactive" => kind.is_interactive = true,
                 "scoring" => kind.is_scored = true,
@@ -245,13 +257,16 @@ fn kind(settings: &mut Settings) -> Result<Kind, Error> {
     Ok(kind)
 }
 
-fn way(tree: &Tree, kind: Kind, warnings: &mut Vec<String>) -> Result<Way, Error> {
+fn way(tree: &Tree, kind: Kind, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Way, Error> {
     let Kind { is_legacy, is_custom, is_interactive, .. } = kind;
     if is_legacy && !is_custom && !is_interactive && !tree.has_below("output_validator/") {
-        if tree.has_below("output_validators/") {
-            warnings.push(
-                "output_validators/ is not used, because problem.yaml does not say `validation: custom`".to_owned(),
+        let is_program = |path: &&str| programs::is_source(path) || matches!(split_folder(path).1, "build" | "run");
+        if let Some(path) = tree.below("output_validators/").find(is_program).filter(|_| !kind.declines_validator) {
+            let finding = format!(
+                "{path} isn't used, because problem.yaml doesn't declare a validator; add `validation: custom` or \
+                 `validation: custom interactive` to use it, or `validation: default` to ignore it"
             );
+            unread::report(vec![finding], context.given.states_judging(), warnings)?;
         }
         return Ok(Way::IcpcComparison);
     }
@@ -285,8 +300,11 @@ fn only_source(tree: &Tree, folders: &[&str], programs: &str) -> Result<Option<S
     match sources[..] {
         [] => scripts.first().map_or(Ok(None), |script| Err(unsupported(script, "a build or run script"))),
         [path] => {
-            let macros = scripts.iter().map(|script| macros_of(tree, script, path)).collect::<Result<_, _>>()?;
-            Ok(Some(Source { macros, ..Source::at(path) }))
+            let mut source = Source::at(path);
+            for script in scripts {
+                Flags { macros: source.macros, standard: source.standard } = flags_of(tree, script, path)?;
+            }
+            Ok(Some(source))
         }
         _ => refuse!(
             "several {programs}, or several sources in one, are not supported: {}; merge them into one source, \
@@ -296,14 +314,14 @@ fn only_source(tree: &Tree, folders: &[&str], programs: &str) -> Result<Option<S
     }
 }
 
-/// The macros that a `build` or `run` script defines for the source at `path`.
-fn macros_of(tree: &Tree, script: &str, path: &str) -> Result<String, Error> {
+/// The flags that a `build` or `run` script gives to the source at `path`.
+fn flags_of(tree: &Tree, script: &str, path: &str) -> Result<Flags, Error> {
     let compiles_source = split_folder(script) == (split_folder(path).0, "build")
         && matches!(programs::language_of(path), Some("c" | "cpp"));
     if !compiles_source {
         return Err(unsupported(script, "a build or run script"));
     }
-    build_script::macros(&tree.text(script, SCRIPT_BYTES_MAX)?).or_else(|why| {
+    build_script::flags(&tree.text(script, SCRIPT_BYTES_MAX)?).or_else(|why| {
         refuse!(
             "{script} isn't supported, because {why}. Removing the script can change verdicts, so move what it does \
              into {path} first"

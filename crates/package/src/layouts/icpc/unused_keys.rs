@@ -2,6 +2,7 @@
 
 use crate::tree::{Tree, split_folder};
 use crate::yaml::Settings;
+use crate::{Error, unknown_keys};
 
 const LEGACY_KEYS: [&str; 2] = ["accept_score", "grader_flags"];
 const CURRENT_KEYS: [&str; 4] = ["max_score", "require_pass", "score_aggregation", "scoring"];
@@ -9,18 +10,33 @@ const GRADER_FLAGS: &str = "accept_if_any_accepted always_accept avg first_error
 /// Enough for the warning, which names only the first few.
 const KEYS_MAX: usize = 100;
 
-pub fn find(tree: &Tree, is_legacy: bool) -> Vec<String> {
+/// Returns the settings that only deserve a warning.
+pub fn find(tree: &Tree, is_legacy: bool) -> Result<Vec<String>, Error> {
     let is_of_group = |path: &&str| {
         let (folder, name) = split_folder(path);
         let has_cases = folder == "data/" || folder.starts_with("data/sample/") || folder.starts_with("data/secret/");
-        has_cases && matches!(name, "testdata.yaml" | "test_group.yaml")
+        // A package for both formats has both files.
+        let is_read =
+            name == "test_group.yaml" || (name == "testdata.yaml" && !tree.has(&format!("{folder}test_group.yaml")));
+        has_cases && is_read
     };
     let has_grader = tree.has_below(super::graders::FOLDER);
     let files = tree.below("data/").filter(is_of_group).filter_map(|path| Settings::read(tree, path).ok());
-    files
-        .flat_map(|settings| if is_legacy { in_legacy(settings, has_grader) } else { in_current(settings) })
-        .take(KEYS_MAX)
-        .collect()
+    let mut unused = Vec::new();
+    for settings in files {
+        unused.extend(if is_legacy { in_legacy(settings, has_grader)? } else { in_current(settings)? });
+        unused.truncate(KEYS_MAX);
+    }
+    Ok(unused)
+}
+
+/// The keys of the other format. A file may repeat its settings in them, but it can't rely on them.
+fn of_other_format(settings: &Settings, own_keys: &[&str], other_keys: &[&str]) -> Result<Vec<String>, Error> {
+    let others = given(settings, other_keys);
+    match others.first() {
+        Some(place) if given(settings, own_keys).is_empty() => Err(unknown_keys::rejection(place)),
+        _ => Ok(others),
+    }
 }
 
 fn given(settings: &Settings, keys: &[&str]) -> Vec<String> {
@@ -28,23 +44,32 @@ fn given(settings: &Settings, keys: &[&str]) -> Vec<String> {
     keys.iter().filter(is_given).map(|key| settings.place(key)).collect()
 }
 
-fn in_legacy(mut settings: Settings, has_grader: bool) -> Vec<String> {
+fn in_legacy(mut settings: Settings, has_grader: bool) -> Result<Vec<String>, Error> {
+    let mut unused = of_other_format(&settings, &LEGACY_KEYS, &CURRENT_KEYS)?;
     if has_grader {
         // The package's own grader may take any words.
         settings.fields.remove("grader_flags");
     }
-    let mut unused = given(&settings, &CURRENT_KEYS);
     for (key, known) in [("grader_flags", GRADER_FLAGS), ("on_reject", "break continue")] {
         let words = settings.words(key).ok().flatten().unwrap_or_default();
-        let unknown = words.iter().filter(|word| known.split(' ').all(|name| name != *word));
-        unused.extend(unknown.map(|word| format!("{} {word:.40}", settings.place(key))));
+        for word in words.iter().map(|word| format!("{word:.40}")) {
+            let place = format!("{} {word}", settings.place(key));
+            match known.split(' ').map(|name| strsim::damerau_levenshtein(name, &word)).min() {
+                Some(0) => {}
+                Some(1) => return Err(unknown_keys::rejection(&place)),
+                // Old packages have words that problemtools no longer knows.
+                _ => unused.push(place),
+            }
+        }
     }
-    unused
+    Ok(unused)
 }
 
-fn in_current(mut settings: Settings) -> Vec<String> {
-    let mut unused = given(&settings, &LEGACY_KEYS);
+fn in_current(mut settings: Settings) -> Result<Vec<String>, Error> {
+    let unused = of_other_format(&settings, &CURRENT_KEYS, &LEGACY_KEYS)?;
     let of_draft = settings.inner("scoring").and_then(|draft| draft.finish(&[], "aggregation require_pass score"));
-    unused.extend(of_draft.unwrap_or_default());
-    unused
+    match of_draft.unwrap_or_default().first() {
+        Some(place) => Err(unknown_keys::rejection(place)),
+        None => Ok(unused),
+    }
 }

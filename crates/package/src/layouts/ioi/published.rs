@@ -84,7 +84,11 @@ fn batch(tree: &Tree, parameters: &Parameters<'_>) -> Result<Draft, Error> {
         _ => super::checker(tree).map_or(Way::CmsComparison, Way::Checker),
     };
     let file = |name, place| parameters.text(name, place).map(str::to_owned);
-    let named_files = NamedFiles { input: file("io_0_inputfile", "/1/0"), output: file("io_1_outputfile", "/1/1") };
+    let named_files = NamedFiles {
+        input: file("io_0_inputfile", "/1/0"),
+        output: file("io_1_outputfile", "/1/1"),
+        are_required: false,
+    };
     Ok(Draft { way, named_files, ..Draft::default() })
 }
 

@@ -156,7 +156,7 @@ fn too_much_data_is_refused() {
 #[test]
 fn other_encodings_are_converted_or_named() {
     let packed = |answer: &[u8]| {
-        let files = vec![(b"1.in".to_vec(), Vec::new()), (b"1.out".to_vec(), answer.to_vec())];
+        let files = vec![(b"data/secret/1.in".to_vec(), Vec::new()), (b"data/secret/1.ans".to_vec(), answer.to_vec())];
         read_both(&files, json!({"time_limit_ms": 1000})).unwrap()
     };
     let marked = "\u{feff}测😀\r\n";
@@ -174,7 +174,7 @@ fn other_encodings_are_converted_or_named() {
     assert_eq!(packed(&long).warnings, [""; 0]);
     for bytes in [[long, gbk("测")].concat(), b"1\0\n\0".to_vec(), b"\xff\xfe\x01\x02\0\0".to_vec()] {
         let package = packed(&bytes);
-        assert_warns(&package, "not text in UTF-8, which programs read and print: 1.out");
+        assert_warns(&package, "not text in UTF-8, which programs read and print: data/secret/1.ans");
         assert_eq!(data(&package)[1].1, bytes);
     }
 }

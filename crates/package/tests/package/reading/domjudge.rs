@@ -20,14 +20,15 @@ fn the_ini_is_read_as_people_save_it() {
 #[test]
 fn what_is_not_used_is_named() {
     for (ini, expected) in [
-        ("time_limit=3", "no effect: domjudge-problem.ini: time_limit"),
+        ("time_limit=3", "domjudge-problem.ini: time_limit would have no effect"),
         ("name=A\ntimelimit: 3", "line 2 is not read"),
         ("TIMELIMIT=61", "timelimit must be a number of seconds"),
-        ("name=A\rspecial_compare=float\r", "special_compare is not used"),
-        ("timelimit=3\n@.timelimit\n4", ".timelimit is not used"),
+        ("name=A\rspecial_compare=float\r", "special_compare asks for"),
     ] {
-        assert_warns(&read(&package(ini)), expected);
+        assert_refused(&package(ini), json!({}), expected);
     }
+    assert_warns(&read(&package("color: red")), "line 1 is not read");
+    assert_warns(&read(&package("timelimit=3\n@.timelimit\n4")), ".timelimit is not used");
     assert_no_warning(&read(&package("timelimit=3\n@.timelimit\n3.0")), "not used");
     assert_refused(&package("timelimit=61"), json!({}), "must be a number of seconds");
 }
@@ -66,6 +67,15 @@ fn a_script_that_only_compiles_gives_its_macros() {
             "{commands}"
         );
     }
+}
+
+#[test]
+fn a_script_chooses_the_standard() {
+    for (flags, expected) in [("", "gnu++20"), ("-std=c++17 -std=c++11", "c++11"), ("-std=c99", "gnu++20")] {
+        let judging = read(&with_build_script(&format!("g++ {flags} v.cc -o run"))).definition.judging;
+        assert_eq!(judging.jury_program().unwrap().program.options["version"], expected);
+    }
+    assert_refused(&with_build_script("g++ -std=newest v.cc -o run"), json!({}), "can't pass -std=newest");
 }
 
 #[test]

@@ -14,7 +14,7 @@ fn an_export_is_read() {
     assert_eq!(definition.cases, ["1", "2"]);
     assert_eq!(definition.limits, Limits { time_ms: 1500, memory_mib: 1024, output_mib: 64 });
     assert_eq!(definition.judging.convention(), Convention::Testlib);
-    assert_eq!(json!(definition.named_files), json!({"input": "sum.in", "output": "sum.out"}));
+    assert_eq!(json!(definition.named_files), json!({"input": "sum.in", "output": "sum.out", "are_required": true}));
     assert_eq!(groups(&package), ["1 19 all [0] []", "2 40 each [0, 1] [0]", "3 41 all [1] []"]);
     assert_eq!(package.details.name.as_deref(), Some("Sum"));
     let standard = read(&FILES.replace("file: c.cc", "file: rcmp6")).definition.judging;
@@ -60,6 +60,27 @@ fn extra_files_only_lie_beside() {
     let included = definition.included_for("cpp").unwrap();
     assert!(included.files.contains_key("grader.cpp") && included.compiled.is_empty() && definition.takes("java"));
     assert_refused(&files.replace("grader.cpp", "compile.sh"), json!({}), "compile.sh");
+}
+
+#[test]
+fn a_checker_that_needs_hydro_is_rejected() {
+    let files = |kind: &str, extra: &str, source: &str| {
+        let settings = format!("@config.yaml\n{kind}\nchecker: c.cc\ninteractor: c.cc\njudge_extra_files: [{extra}]\n");
+        format!("{}{settings}@c.cc\n{source}\n@list.txt\n@own.h\n@reads.h\nopen(\"user_code\");\n", cases("1"))
+    };
+    let [testlib, kattis] = ["checker_type: testlib", "checker_type: kattis"];
+    for (kind, extra, source, expected) in [
+        (testlib, "list.txt", "", "running checker (list.txt)"),
+        ("type: interactive", "list.txt", "", "running checker (list.txt)"),
+        (testlib, "", "open(\"user_code\");", "c.cc asks for the submission's source"),
+        (testlib, "reads.h", "", "reads.h asks for the submission's source"),
+        (testlib, "", "getenv(\"HYDRO_TESTCASE\");", "environment variables"),
+        (kattis, "", "open(folder + \"score.txt\");", "score.txt"),
+    ] {
+        assert_refused(&files(kind, extra, source), json!({"time_limit_ms": 500}), expected);
+    }
+    read(&files(testlib, "testlib.h, own.h, c.cc", "int user_code; // \"user_code\""));
+    read(&files(kattis, "", "open(folder + \"judgemessage.txt\");"));
 }
 
 #[test]

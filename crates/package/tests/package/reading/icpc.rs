@@ -61,9 +61,10 @@ fn a_validator_is_one_source_with_each_header_once() {
     let Judging::Checker(jury) = &custom.definition.judging else { panic!("{custom:?}") };
     assert_eq!((jury.convention, &*jury.program.language, &*jury.arguments[0]), (Convention::Icpc, "cpp", "x"));
     assert_eq!(jury_source(&custom).split_whitespace().collect::<Vec<_>>(), ["#include", "<set>", "b", "a", "main"]);
-    let unused = read(&package(validator));
-    assert_eq!(unused.definition.judging, comparison(""));
-    assert_warns(&unused, "output_validators/ is not used");
+    assert_refused(&package(validator), json!({"time_limit_ms": 500}), "doesn't declare a validator");
+    for unused in ["@output_validators/README.md", &format!("validation: default\n{validator}")] {
+        assert_eq!(read(&package(unused)).definition.judging, comparison(""));
+    }
 
     for kind in ["type: [pass-fail, interactive]", "type: pass-fail interactive", "validation: custom interactive"] {
         let files = package(&format!("problem_format_version: 2023-07-draft\n{kind}\n@output_validator/deeper/v.py"));

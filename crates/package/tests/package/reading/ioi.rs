@@ -104,10 +104,10 @@ fn a_driver_must_not_need_its_pipes_as_arguments() {
 }
 
 #[test]
-fn a_time_limit_does_not_turn_a_rejected_task_into_pairs() {
+fn options_do_not_turn_a_rejected_task_into_pairs() {
     let files = AUTHORS.replace("cpp/grader.cpp", "cpp/notes");
     assert_refused(&files, json!({"time_limit_ms": 1000}), "grader/cpp/grader.cpp, is missing");
-    assert_warns(&read_with(&files, json!({"time_limit_ms": 1000, "comparison": "icpc"})), "read as plain pairs");
+    assert_refused(&files, json!({"comparison": "icpc"}), "grader/cpp/grader.cpp, is missing");
 }
 
 #[test]

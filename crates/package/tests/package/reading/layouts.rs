@@ -3,17 +3,15 @@
 use judge_relay_judging::problem::Convention;
 use serde_json::json;
 
-use super::{assert_refused, assert_warns, cases, read, read_after, read_for, read_with};
+use super::{assert_refused, assert_warns, cases, read, read_after, read_with};
 
 #[test]
-fn unread_files_refuse_unless_options_state_the_rules() {
+fn unread_files_refuse_unless_options_say_how_to_judge() {
     let pair = cases("1");
     for (name, content) in [
-        ("task.yaml", ""),
         ("problem.conf", ""),
         ("init.yml", ""),
         ("data.yml", ""),
-        (".timelimit", "3"),
         ("config.yml", "1.in:\n  timeLimit: 1000"),
         ("info", "{\"spj\": true}"),
         ("all.xml", "<fps>"),
@@ -25,42 +23,26 @@ fn unread_files_refuse_unless_options_state_the_rules() {
     ] {
         let files = format!("{pair}@{name}\n{content}\n");
         assert_refused(&files, json!({}), name);
-        for fields in [json!({"time_limit_ms": 500}), json!({"comparison": "heng"}), json!({"layout": "pairs"})] {
+        assert_refused(&files, json!({"time_limit_ms": 500}), name);
+        for fields in [json!({"comparison": "heng"}), json!({"layout": "pairs"})] {
             let package = read_with(&files, fields.clone());
             assert_eq!(package.definition, read_with(&pair, fields).definition);
             assert_warns(&package, name);
         }
     }
     assert_refused("@task.yaml\n@input/input0.txt\n@output/output0.txt\n", json!({"time_limit_ms": 500}), "CMS");
+    assert_refused(&format!("{pair}@.timelimit\n3"), json!({}), ".timelimit");
+    read_with(&format!("{pair}@.timelimit\n3"), json!({"time_limit_ms": 500}));
     read(&format!("{pair}@info\n{{\"spj\": false}}\n@checker.md\n@submissions/accepted/check.py\n"));
 }
 
 #[test]
-fn only_stored_pairs_stay_pairs() {
-    for (files, layout) in
-        [(format!("@config.yaml\nmemory: 2g\n{}", cases("1")), "hydro"), (cases("data/secret/1"), "icpc")]
-    {
-        let with_time = json!({"time_limit_ms": 500});
-        let pairs = read_after(&read(&cases("1")), &files, with_time.clone());
-        assert_eq!(pairs.definition.limits.memory_mib, 256);
-        assert_warns(&pairs, &format!("layout={layout}"));
-        assert_eq!(read_after(&pairs, &files, with_time.clone()).definition, pairs.definition);
-        assert_eq!(
-            read_for("", &files.replace("2g", "2g\nfilename: a"), with_time.clone()).definition,
-            pairs.definition
-        );
-
-        let mut package = read(&files);
-        package.definition.limits.time_ms = 500;
-        assert_eq!(read_with(&files, with_time.clone()).definition, package.definition);
-        assert_eq!(read_after(&package, &files, with_time).definition, package.definition);
-    }
-}
-
-#[test]
-fn a_refused_package_may_be_pairs() {
-    let files = format!("@config.yaml\nchecker_type: lemon\n{}", cases("1"));
-    assert_warns(&read_with(&files, json!({"time_limit_ms": 500})), "would be refused (config.yaml: checker_type");
+fn a_package_is_only_read_as_pairs_on_request() {
+    let with_time = json!({"time_limit_ms": 500});
+    let files = format!("@config.yaml\nmemory: 2g\n{}", cases("1"));
+    assert_eq!(read_after(&read(&cases("1")), &files, with_time.clone()).definition.limits.memory_mib, 2048);
+    assert_eq!(read_with(&files, json!({"layout": "pairs"})).definition.limits.memory_mib, 256);
+    assert_refused(&files.replace("memory: 2g", "checker_type: lemon"), with_time, "checker type lemon");
 }
 
 #[test]
@@ -81,8 +63,7 @@ fn icpc_without_settings() {
     let files = cases("p/data/sample/1 p/data/secret/1");
     assert_eq!(read(&files).definition.judging.convention(), Convention::Icpc);
     assert_eq!(read(&files.replace(".ans", ".out")).definition.judging.convention(), Convention::Heng);
-    assert_eq!(read_for("", &files, json!({})).definition.judging.convention(), Convention::Heng);
-    assert_refused(&format!("{files}@p/output_validators/v.cc\n"), json!({}), "needs a problem.yaml");
-    assert_refused(&format!("{files}@p/check.cc\n"), json!({}), "check.cc looks like a checker");
+    assert_refused(&format!("{files}@p/output_validators/v.cc\n"), json!({}), "doesn't declare a validator");
+    assert_refused(&format!("{files}@p/check.cc\n"), json!({"time_limit_ms": 500}), "check.cc looks like a checker");
     assert_refused(&format!("@problem.yaml\n@generators/g.py\n{}", cases("data/sample/1")), json!({}), "generators/");
 }

@@ -29,11 +29,9 @@ fn near_misses_of_names_are_read() {
 }
 
 #[test]
-fn a_correction_causes_no_refusal() {
-    let package = read(&format!("{CASE}@problem.yml\ntype: submit-answer\n{SMALL}"));
-    assert_eq!(package.definition.limits.memory_mib, 2048);
-    assert_warns(&package, "problem.yml, the upload would be refused (problem.yaml: type asks for an output-only");
-    assert_no_warning(&package, "usual names");
+fn misnamed_settings_are_not_dropped() {
+    let unsupported = format!("{CASE}@problem.yml\ntype: submit-answer\n{SMALL}");
+    assert_refused(&unsupported, json!({"time_limit_ms": 500}), "problem.yaml: type asks for an output-only");
 
     let pairs = read_with(&format!("{}@problem.yml\n{SMALL}", cases("1")), json!({"layout": "pairs"}));
     assert_warns(&pairs, "problem.yml has settings, but is not read");
@@ -41,38 +39,55 @@ fn a_correction_causes_no_refusal() {
     assert_refused("@problem.yml\n", json!({}), "problem.yml → problem.yaml");
 
     for files in [cases("1"), CASE.to_owned()] {
-        assert_warns(&read(&format!("{files}@.TimeLimit\n61\n")), ".TimeLimit");
+        assert_refused(&format!("{files}@.TimeLimit\n61\n"), json!({}), ".TimeLimit");
     }
 }
 
 #[test]
-fn unread_settings_are_named() {
+fn unread_settings_are_rejected_unless_they_are_leftovers() {
     let scored = "@problem.yaml\ntype: scoring\n@data/secret/testdata.yaml\n";
     let current = "@problem.yaml\ntype: scoring\nproblem_format_version: 2025-09\n@data/secret/test_group.yaml\n";
     for (files, expected) in [
         (format!("@probelm.yaml\n{SMALL}"), "probelm.yaml has settings, but is not read"),
         (format!("@problem (1).yaml\n{SMALL}"), "name it problem.yaml"),
-        (format!("@problem.yaml\n@problem.yml\n{SMALL}"), "problem.yml is not read, because problem.yaml is beside"),
         ("@problem.yaml\n@data/domjudge-problem.ini\n".to_owned(), "in the wrong folder"),
         ("@testdata.yaml\n".to_owned(), "testdata.yaml is not read, because it is in the wrong folder"),
         ("@data/secret/1.yml\noutput_validator_args: [a]\n".to_owned(), "data/secret/1.yml has settings"),
-        ("@timelimit.txt\n3\n".to_owned(), "name it .timelimit"),
         ("@init.yml\n".to_owned(), "settings of DMOJ"),
         ("@Output_Validator/v.py\n".to_owned(), "these folders are not read: Output_Validator"),
-        ("@data/secret/2.in.txt\n@data/secret/2.ans.txt\n".to_owned(), "no cases, because they do not end with"),
-        ("@problem.yaml\nlimits: {time_multipliers: {ac: 2}}\n".to_owned(), "limits.time_multipliers.ac"),
+        ("@data/secret/2.in.txt\n@data/secret/2.ans.txt\n".to_owned(), "must end in .in or .ans"),
+        ("@data/secret/2.ans\n".to_owned(), "the input is missing for data/secret/2.ans"),
+        ("@problem.yaml\nvalidator_flag: a\n".to_owned(), "validator_flag would have no effect"),
+        ("@problem.yaml\ntime_limit: 3\n".to_owned(), "time_limit would have no effect"),
         (format!("{scored}max_score: 30\n"), "data/secret/testdata.yaml: max_score"),
         (format!("{scored}grader_flags: mni\n"), "grader_flags mni"),
         (format!("{scored}on_reject: contine\n"), "on_reject contine"),
         (format!("{current}accept_score: 30\n"), "test_group.yaml: accept_score"),
         (format!("{current}scoring: {{points: 30}}\n"), "scoring.points"),
     ] {
+        assert_refused(&format!("{CASE}{files}"), json!({}), expected);
+    }
+    for (files, expected) in [
+        (format!("@problem.yaml\n@problem.yml\n{SMALL}"), "problem.yml is not read, because problem.yaml is beside"),
+        ("@domjudge-problem.ini\n@old/domjudge-problem.ini\n".to_owned(), "in the wrong folder"),
+        ("@data/generator.bash\ngrader_flags: min\n".to_owned(), "generator.bash has settings"),
+        ("@timelimit.txt\n3\n".to_owned(), "name it .timelimit"),
+        ("@Submissions/accepted/a.py\n".to_owned(), "these folders are not read: Submissions"),
+        ("@data/sample/2.ans\n@data/secret/1.in.txt\n".to_owned(), "have no input"),
+        ("@problem.yaml\nlimits: {time_multipliers: {ac: 2}}\n".to_owned(), "limits.time_multipliers.ac"),
+        ("@problem.yaml\ntime_limit: 3\n@.timelimit\n3\n".to_owned(), "no effect: problem.yaml: time_limit"),
+        (format!("{scored}accept_score: 30\nmax_score: 30\n"), "data/secret/testdata.yaml: max_score"),
+        (format!("{scored}on_reject: first_error\n"), "on_reject first_error"),
+    ] {
         assert_warns(&read(&format!("{CASE}{files}")), expected);
     }
-    let hydro = "@1.in\n@1.out\n@config.yaml\nsubtasks: [{Time: 3s, cases: [{input: 1.in, outptu: 1.out}]}]\n";
-    assert_warns(&read(hydro), "subtasks[0].cases[0].outptu, config.yaml: subtasks[0].Time");
+    let hydro = "@1.in\n@1.out\n@config.yaml\nsubtasks: [{time: 3s, cases: [{input: 1.in, output: 1.out}]}]\n";
+    assert_refused(&hydro.replace("output:", "outptu:"), json!({}), "subtasks[0].cases[0].outptu would have no effect");
+    assert_refused(&hydro.replace("time:", "Time:"), json!({}), "subtasks[0].Time would have no effect");
+    assert_refused(&format!("{hydro}@include/cpp/main.cpp\n"), json!({}), "include/ isn't used");
     let cms = "@input/input0.txt\n@output/output0.txt\n@task.yaml\nn_input: 1\n";
-    assert_warns(&read(&format!("{cms}@gen/GEN\n# st: 30\n1\n")), "gen/GEN: line 1 is only a comment");
+    assert_refused(&format!("{cms}@gen/GEN\n# st: 30\n1\n"), json!({}), "gen/GEN: line 1 is only a comment");
+    assert_warns(&read(&format!("{cms}@gen/GEN\n# st 1\n#ST: 30\n1\n")), "gen/GEN: line 1 is only a comment");
     assert_warns(&read(&format!("{cms}@gen/GEN.txt\n#ST: 30\r1\r")), "gen/GEN.txt → gen/GEN");
 }
 
@@ -135,8 +150,6 @@ fn odd_test_data_is_named_and_kept() {
     // The packer reads 64 KiB at once.
     let filler = "7".repeat((64 << 10) - 1);
     for (answer, expected) in [
-        ("version https://git-lfs.github.com/spec/v1\noid sha256:0\nsize 4\n".to_owned(), Some("Git LFS")),
-        ("{\\rtf1\\ansi 3}\n".to_owned(), Some("rich text")),
         ("3\r-4\n".to_owned(), Some("CR without LF")),
         (format!("{filler}\r4\n"), Some("CR without LF")),
         (format!("{filler}\u{2212}4\n"), Some("U+2212")),
@@ -156,15 +169,42 @@ fn odd_test_data_is_named_and_kept() {
         );
         assert_eq!(read_with(&files, json!({"time_limit_ms": 1000, "keep_bytes": true})).warnings, [""; 0]);
     }
-    let included = "@1.in\n@1.out\n@include/default/words.txt\nversion https://git-lfs.github.com/spec/v1\n";
-    assert_warns(&read(included), "without the data: include/default/words.txt");
+}
+
+#[test]
+fn unusable_test_data_is_rejected() {
+    let pointer = b"version https://git-lfs.github.com/spec/v1\noid sha256:0\nsize 4\n".as_slice();
+    // The last character is cut by the end of a chunk.
+    let long_utf_8 = format!("{}ö\n", "7".repeat((64 << 10) - 1));
+    let long_code_page = [long_utf_8.as_bytes(), b"\xf6\n"].concat();
+    let pair = "@1.in\n@1.out\n@include/default/words.txt\n";
+    for (notation, path, content, expected) in [
+        (pair, "1.in", pointer, Some("Git LFS")),
+        (pair, "include/default/words.txt", pointer, Some("Git LFS")),
+        (CASE, "data/secret/1.ans", pointer, Some("Git LFS")),
+        (pair, "1.out", b"{\\rtf1\\ansi 3}\n", Some("rich text")),
+        (pair, "1.out", b"Gr\xf6\xdfe\n", Some("UTF-8")),
+        (pair, "1.out", &long_code_page, Some("UTF-8")),
+        (pair, "1.out", long_utf_8.as_bytes(), None),
+        (pair, "1.out", b"\xff\xfe\xf6\0", None),
+        (pair, "1.out", b"\0\xf6", None),
+        (pair, "1.in", b"Gr\xf6\xdfe\n", None),
+        (CASE, "data/secret/1.ans", b"Gr\xf6\xdfe\n", None),
+    ] {
+        let mut files = files_of(notation.as_bytes());
+        files.iter_mut().find(|(name, _)| name == path.as_bytes()).unwrap().1 = content.to_vec();
+        let rejection = read_both(&files, json!({})).err().map(|error| error.to_string());
+        assert_eq!(rejection.is_some(), expected.is_some(), "{path}: {rejection:?}");
+        assert!(rejection.zip(expected).is_none_or(|(text, part)| text.contains(part) && text.contains(path)));
+        read_both(&files, json!({"keep_bytes": true})).unwrap();
+    }
 }
 
 #[test]
 fn hoj_asks_for_a_program() {
     let with_mode = |mode| format!("{}@info\n{{\"mode\": \"{mode}\"}}\n@any.py\n", cases("1"));
-    assert_warns(&read(&with_mode("spj")), "the checker is missing");
-    assert_warns(&read(&with_mode("interactive")), "the interactor is missing");
+    assert_refused(&with_mode("spj"), json!({}), "the checker is missing");
+    assert_refused(&with_mode("interactive"), json!({}), "the interactor is missing");
     assert_no_warning(&read(&with_mode("default")), "is missing");
     assert_no_warning(&read_with(&with_mode("spj"), json!({"checker": "any.py"})), "is missing");
 }
@@ -182,13 +222,13 @@ fn rules_of_hustoj_and_qingdaou_are_named() {
         let files = format!("{}@{name}\nx.txt\n", cases("1"));
         let finding = format!("{name} is a setting of HUSTOJ that is not read, so programs must use standard input");
         assert_refused(&files, json!({}), &finding);
-        assert_warns(&read_with(&files, json!({"time_limit_ms": 1000})), &finding);
+        assert_refused(&files, json!({"time_limit_ms": 1000}), &finding);
         assert!(!read(&format!("{files}@config.yaml\nfilename: x\n")).definition.named_files.is_empty());
     }
 
     let scored = cases("a[70] b[30]");
-    assert_warns(&read(&scored), "as in a[70]=70");
-    assert_warns(&read_with(&scored, json!({"points": "100"})), "as in a[70]=70");
+    assert_refused(&scored, json!({}), "as in a[70]=70");
+    assert_refused(&scored, json!({"points": "100"}), "as in a[70]=70");
     assert_no_warning(&read_with(&scored, json!({"points": "a[70]=70,b[30]=30"})), "points");
 
     let without_answers = "@1.in\n@info\n{\"spj\": true}\n@any.py\n";

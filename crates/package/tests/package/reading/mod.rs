@@ -11,6 +11,7 @@ mod icpc;
 mod icpc_scoring;
 mod included;
 mod ioi;
+mod kept_options;
 mod layouts;
 mod line_markers;
 mod misread;
@@ -103,7 +104,7 @@ fn marked_jury_source(package: &Package) -> String {
 
 /// Reads the files for a judge with these features.
 fn read_for(features: &str, notation: &str, fields: Value) -> Package {
-    read_into(&Destination { features: Features::from_header(features), current: None }, notation, fields)
+    read_into(&Destination { features: Features::from_header(features), ..Destination::default() }, notation, fields)
 }
 
 /// Reads the files as the version that follows `current`.
@@ -113,8 +114,12 @@ fn read_after(current: &Package, notation: &str, fields: Value) -> Package {
 }
 
 fn read_into(destination: &Destination, notation: &str, fields: Value) -> Package {
+    try_into(destination, notation, fields).unwrap()
+}
+
+fn try_into(destination: &Destination, notation: &str, fields: Value) -> Result<Package, Error> {
     let input = Input::Uploaded(properties::file_with(&zip(&files_of(notation.as_bytes()))));
-    judge_relay_package::read(input, &options(fields), &Bounds::default(), destination).unwrap()
+    judge_relay_package::read(input, &options(fields), &Bounds::default(), destination)
 }
 
 /// Cases with these names, each with an input of its own.

@@ -136,6 +136,9 @@ fn a_default_output_limit_grows_with_the_answers() {
     let mut files = files_of(b"@problem.yaml\n@data/secret/1.in\n@data/secret/1.ans\n");
     files[2].1 = vec![b'7'; 5 << 20];
     assert_eq!(read_both(&files, json!({})).unwrap().definition.limits.output_mib, 10);
+    let rejection = read_both(&files, json!({"output_limit_mib": 4})).unwrap_err().to_string();
+    assert!(rejection.contains("more than the output limit of 4 MiB"), "{rejection}");
+    files.extend(files_of(b"@output_validator/v.py\n"));
     assert_warns(&read_both(&files, json!({"output_limit_mib": 4})).unwrap(), "more than the output limit of 4 MiB");
 }
 
@@ -176,7 +179,10 @@ fn samples_by_name_or_option() {
     assert_eq!(samples(names, json!({"samples": "1, r*e"})), [0, 1]);
     assert!(samples(names, json!({"samples": "none"})).is_empty());
     assert!(samples("sample-sort/1 sample-sort/2", json!({})).is_empty(), "that is the problem's name");
-    assert_eq!(samples("sample/1", json!({})), [0]);
+    for name in ["sample/1", "sample_big", "samples2-a", "a/sample.01"] {
+        assert_eq!(samples(name, json!({})), [0], "{name}");
+    }
+    assert!(samples("sampled_big sampler/1 samplesize big_sample", json!({})).is_empty());
     assert!(!read(PAIR).details.is_open && read_with(PAIR, json!({"open": true})).details.is_open);
 }
 
