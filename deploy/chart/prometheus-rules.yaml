@@ -126,8 +126,9 @@ groups:
         annotations:
           summary: Events aren't being published
           action: >-
-            Redis may be unavailable or rejecting writes, or a row may be in quarantine. Check the log for
-            StreamPublisher or, if own events are affected, for OwnEventForwarder.
+            Redis may be unavailable or rejecting writes, a consumer group may have used up the room for events, or a
+            row may be in quarantine. Run "judge-relay status", and check the log for StreamPublisher or, if own events
+            are affected, for OwnEventForwarder.
 
       - alert: JudgeRelayConsumerLag
         expr: max by (kind, tenant, name) (judge_relay_event_consumer_lag_seconds) > 300
@@ -154,10 +155,10 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: 'Redis is running out of memory because the consumer group {{ $labels.name }} is behind'
+          summary: 'Redis has no room for more events because the consumer group {{ $labels.name }} is behind'
           action: >-
-            Judging stops when Redis is full. Get the group's consumers to read and acknowledge their events, remove the group with
-            XGROUP DESTROY if nobody uses it, or raise maxmemory.
+            The stream's new events are waiting in PostgreSQL. Get the group's consumers to read and acknowledge their
+            events, remove the group with XGROUP DESTROY if nobody uses it, or raise maxmemory.
 
       - alert: JudgeRelayDeadLetters
         expr: max by (cause) (judge_relay_dead_letters_open) > 0

@@ -68,6 +68,12 @@ CREATE TABLE archive_switch (
     CONSTRAINT archive_switch_is_on_check CHECK (is_on)
 );
 
+CREATE TABLE consumer_groups (
+    stream text COLLATE "C" NOT NULL,
+    name bytea NOT NULL,
+    CONSTRAINT consumer_groups_pkey PRIMARY KEY (stream, name)
+);
+
 CREATE TABLE controller_reports (
     only_row boolean NOT NULL DEFAULT true,
     polled_at timestamp with time zone,
@@ -381,6 +387,7 @@ CREATE TABLE instances (
     troubles jsonb NOT NULL DEFAULT '[]'::jsonb,
     awaits_decision boolean NOT NULL DEFAULT false,
     features text[] COLLATE "C" NOT NULL DEFAULT '{icpc,jobs,testlib,named_files,scores}'::text[],
+    requires_fsync boolean NOT NULL DEFAULT false,
     CONSTRAINT instances_pkey PRIMARY KEY (instance_id)
 ) WITH (fillfactor=50);
 

@@ -256,7 +256,7 @@ const STORES: &[Variable] = &[
     optional(
         "JUDGE_RELAY_ACCEPT_FSYNC_OFF",
         "false",
-        "Don't log an error if PostgreSQL has fsync=off. Use this if your provider makes commits durable in some \
+        "Don't report an error if PostgreSQL has fsync=off. Use this if your provider makes commits durable in some \
          other way.",
     ),
     optional(

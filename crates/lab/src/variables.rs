@@ -18,6 +18,8 @@ pub fn variables_for(database_url: &str, redis_url: &str, controller_url: &str, 
         ("JUDGE_RELAY_LISTEN", &format!("127.0.0.1:{port}")),
         ("JUDGE_RELAY_CALLBACK_KEYS", CALLBACK_KEYS),
         ("JUDGE_RELAY_ADMIN_TOKEN", ADMIN_TOKEN),
+        // Disposable stores have `fsync` off.
+        ("JUDGE_RELAY_ACCEPT_FSYNC_OFF", "true"),
     ]
     .into_iter()
     .map(|(name, value)| (name.to_owned(), value.to_owned()))

@@ -1,9 +1,14 @@
-//! Decides when Redis is short of memory, whether a consumer group is to blame, and which events were trimmed early.
+//! Decides when Redis is short of memory, when events are held back, and which events were trimmed early.
 
 /// Jobs and results get a quarter of the limit, but no more than this.
 const RESERVE_MAX: u64 = 256 << 20;
 /// The reserve that is assumed for a Redis that hides its limit.
 const HIDDEN_RESERVE: u64 = 4 << 20;
+/// A smaller stream is never the reason why Redis is full.
+const STREAM_BYTES_MIN: u64 = 64 << 10;
+/// A batch may take this part of the free memory. Redis holds several copies of it while it appends, and other replicas
+/// may be appending too.
+const BATCHES_IN_FREE_MEMORY: u64 = 8;
 
 /// What Redis says about its memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,6 +19,17 @@ pub enum Memory {
     Limited { used: u64, limit: u64 },
     /// `INFO` is forbidden or leaves out `maxmemory`, so only a rejected write shows the limit.
     Hidden { is_full: bool },
+}
+
+/// How much may be appended to a stream of events.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EventRoom {
+    /// No limit is known.
+    Unlimited,
+    /// One batch of this many bytes, but at least one event.
+    Batch(u64),
+    /// Nothing. The events wait in PostgreSQL.
+    HeldBack,
 }
 
 impl Memory {
@@ -32,6 +48,17 @@ impl Memory {
         }
     }
 
+    fn free(self) -> Option<u64> {
+        match self {
+            Memory::Limited { used, limit } => Some(limit.saturating_sub(used)),
+            Memory::Unlimited | Memory::Hidden { .. } => None,
+        }
+    }
+
+    fn has_half_of_reserve(self) -> bool {
+        self.free().is_some_and(|free| free >= self.reserve().div_ceil(2))
+    }
+
     /// Whether events have to make room for jobs and results.
     pub fn is_short(self) -> bool {
         match self {
@@ -47,18 +74,29 @@ impl Memory {
         if matches!(self, Memory::Hidden { is_full: true }) { entries / 4 } else { 0 }
     }
 
-    /// Whether a stream of this size is a cause of the shortage. A healthy group also holds the first entry while
-    /// something else fills Redis, but its stream is then nearly empty.
+    /// Whether a stream of this size is a cause of the shortage: it takes a quarter of the reserve, or more than is left
+    /// for jobs. A healthy group also holds the first entry while something else fills Redis, but its stream is then
+    /// nearly empty.
     pub fn is_filled_by(self, stream_bytes: u64) -> bool {
-        self.is_short() && stream_bytes >= self.reserve() / 4
+        let left_for_jobs = self.free().unwrap_or(u64::MAX).max(STREAM_BYTES_MIN);
+        self.is_short() && stream_bytes >= left_for_jobs.min(self.reserve() / 4)
     }
 
     /// Whether to trim streams of this total size. Small ones free little memory, so they're kept until half of the
     /// reserve is gone.
     pub fn needs_trimming(self, stream_bytes: u64) -> bool {
-        match self {
-            Memory::Limited { used, limit } if used <= limit - self.reserve() / 2 => self.is_filled_by(stream_bytes),
-            _ => self.is_short(),
+        if self.has_half_of_reserve() { self.is_filled_by(stream_bytes) } else { self.is_short() }
+    }
+
+    /// The room for a stream of this size. One that can be trimmed may borrow half of the reserve, so that events don't
+    /// wait for each trim.
+    pub fn room_for(self, stream_bytes: u64, can_be_trimmed: bool) -> EventRoom {
+        let Some(free) = self.free() else { return EventRoom::Unlimited };
+        let may_borrow = can_be_trimmed && self.has_half_of_reserve();
+        if self.is_filled_by(stream_bytes) && !may_borrow {
+            EventRoom::HeldBack
+        } else {
+            EventRoom::Batch(free / BATCHES_IN_FREE_MEMORY)
         }
     }
 }
@@ -136,8 +174,11 @@ mod tests {
 
     #[test]
     fn only_a_large_stream_in_a_nearly_full_redis_is_blamed() {
-        assert!(mib(160, 160).is_filled_by(10 << 20));
-        assert!(!mib(160, 160).is_filled_by(9 << 20));
+        assert!(mib(140, 160).is_filled_by(10 << 20));
+        assert!(!mib(140, 160).is_filled_by(9 << 20));
+        assert!(mib(158, 160).is_filled_by(2 << 20));
+        assert!(!mib(158, 160).is_filled_by(1 << 20));
+        assert!(!mib(160, 160).is_filled_by(60_000));
         assert!(!mib(120, 160).is_filled_by(100 << 20));
     }
 
@@ -148,6 +189,22 @@ mod tests {
         assert!(!mib(140, 160).needs_trimming(9 << 20));
         assert!(mib(141, 160).needs_trimming(1));
         assert!(Memory::Hidden { is_full: true }.needs_trimming(1));
+    }
+
+    #[test]
+    fn events_are_held_back_before_they_take_the_reserve() {
+        use EventRoom::*;
+        for (memory, stream_mib, can_be_trimmed, expected) in [
+            (mib(120, 160), 100, false, Batch(5 << 20)),
+            (mib(121, 160), 100, false, HeldBack),
+            (mib(136, 160), 100, true, Batch(3 << 20)),
+            (mib(141, 160), 100, true, HeldBack),
+            (mib(152, 160), 1, false, Batch(1 << 20)),
+            (Memory::Unlimited, 100, false, Unlimited),
+            (Memory::Hidden { is_full: true }, 100, false, Unlimited),
+        ] {
+            assert_eq!(memory.room_for(stream_mib << 20, can_be_trimmed), expected, "{memory:?}");
+        }
     }
 
     #[test]

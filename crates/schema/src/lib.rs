@@ -168,6 +168,7 @@ diesel::table! {
         troubles -> Jsonb,
         awaits_decision -> Bool,
         features -> Array<Text>,
+        requires_fsync -> Bool,
     }
 }
 
@@ -531,6 +532,7 @@ pub const TABLES: &[&str] = &[
     "api_tokens",
     "archive_queue",
     "archive_switch",
+    "consumer_groups",
     "controller_reports",
     "controller_state",
     "counted_scores",

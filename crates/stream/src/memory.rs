@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::health::HealthCause;
-use judge_relay_protocol::redis_memory::{EntryId, Memory, Trimmed};
+use judge_relay_protocol::redis_memory::{EntryId, EventRoom, Memory, Trimmed};
 use redis::AsyncCommands;
 use redis::streams::{StreamInfoGroupsReply, StreamPendingCountReply, StreamRangeReply};
 
@@ -16,10 +16,10 @@ use super::{EVENT_STREAMS, GROUP, StreamResult, Streams, scripts};
 const TRIM_BATCH: usize = 100;
 /// How many of a stream's nodes Redis measures to estimate its size.
 const SAMPLES: usize = 1_000;
-/// The size of a verdict's event, for a server that doesn't allow `MEMORY USAGE`.
-const ENTRY_BYTES: u64 = 520;
+/// The usual size of a verdict's event.
+pub const ENTRY_BYTES: u64 = 520;
 
-/// A consumer group whose unacknowledged events are filling Redis.
+/// A consumer group whose unacknowledged events have filled the room for events, so that new ones are held back.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BlockingGroup {
     pub stream: Destination,
@@ -35,12 +35,14 @@ impl BlockingGroup {
     }
 }
 
-/// What a shortage of memory is doing to the event streams.
+/// What a shortage of memory is doing to the streams, or would do.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Shortage {
     /// The streams that are being trimmed early, and how long they currently keep events.
     pub shortened: Vec<(Destination, Duration)>,
     pub blocking_groups: Vec<BlockingGroup>,
+    /// The `maxmemory-policy` of a server that has a limit and evicts keys when it's reached.
+    pub eviction_policy: Option<String>,
 }
 
 impl Streams {
@@ -72,6 +74,17 @@ impl Streams {
             bytes += self.estimated_bytes(&self.key(stream)).await?;
         }
         Ok(memory.needs_trimming(bytes))
+    }
+
+    /// How much may be appended to a stream of events now. The stream is measured only if memory is short.
+    pub async fn room_for(&self, stream: &Destination) -> StreamResult<EventRoom> {
+        let memory = self.memory().await?;
+        if !memory.is_short() {
+            return Ok(memory.room_for(0, true));
+        }
+        let key = self.key(stream);
+        let can_be_trimmed = self.groups_at_first_entry(&key).await?.is_empty();
+        Ok(memory.room_for(self.estimated_bytes(&key).await?, can_be_trimmed))
     }
 
     pub(super) fn trimmed_key(&self, stream: &Destination) -> String {
@@ -110,7 +123,8 @@ impl Streams {
                 shortened.push((stream.clone(), Duration::from_millis(kept_ms)));
             }
         }
-        Ok(Shortage { shortened, blocking_groups: self.blocking_groups(memory).await? })
+        let eviction_policy = self.eviction_policy().await?.filter(|policy| policy != "noeviction");
+        Ok(Shortage { shortened, blocking_groups: self.blocking_groups(memory).await?, eviction_policy })
     }
 
     /// The groups that keep Redis short of memory.

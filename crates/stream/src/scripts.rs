@@ -7,7 +7,7 @@ use redis::aio::MultiplexedConnection;
 use redis::{RedisResult, Script};
 
 /// Every script.
-static ALL: [&LazyLock<Script>; 12] = [
+static ALL: [&LazyLock<Script>; 13] = [
     &APPEND,
     &APPEND_OWN,
     &ACK,
@@ -17,6 +17,7 @@ static ALL: [&LazyLock<Script>; 12] = [
     &BUFFER,
     &TRIM,
     &TRIM_EARLY,
+    &RESTORE_GROUPS,
     &ADOPT,
     &UNTRIMMED,
     &REPLACE,
@@ -213,6 +214,38 @@ for i, entries in ipairs(candidates) do
   end
 end
 return counts
+",
+    )
+});
+
+/// Marks the groups of a stream, and recreates the known ones that have no mark. Returns the groups that still count,
+/// and the recreated ones. It works when Redis is full. KEYS: the stream and its marks. ARGV: our own group, then the
+/// known ones.
+pub(super) static RESTORE_GROUPS: LazyLock<Script> = LazyLock::new(|| {
+    with_shebang(
+        "#!lua flags=allow-oom",
+        r"
+local function is_marked(name) return call('HMGET', KEYS[2], name)[1] end
+local has_stream, all, recreated = call('EXISTS', KEYS[1]) == 1, {}, {}
+for _, row in ipairs(has_stream and call('XINFO', 'GROUPS', KEYS[1]) or {}) do
+  local group = {}
+  for i = 1, #row, 2 do group[row[i]] = row[i + 1] end
+  if group['name'] ~= ARGV[1] then
+    if not is_marked(group['name']) then call('HSET', KEYS[2], group['name'], 1) end
+    all[#all + 1] = group['name']
+  end
+end
+for i = 2, #ARGV do
+  if not is_marked(ARGV[i]) then
+    if has_stream then
+      call('XGROUP', 'CREATE', KEYS[1], ARGV[i], 0)
+      call('HSET', KEYS[2], ARGV[i], 1)
+      recreated[#recreated + 1] = ARGV[i]
+    end
+    all[#all + 1] = ARGV[i]
+  end
+end
+return {all, recreated}
 ",
     )
 });

@@ -56,7 +56,9 @@ pub async fn pass(engine: &Engine) -> Progress {
     engine.health.probed(postgres, redis.err().as_ref().map(judge_relay_operations::delivery::health::of_redis));
     let report = engine.health.report();
     show(&report.troubles);
-    let written = timeout(LIMIT, health_checks::write(&engine.pool, engine.instance, &report.troubles)).await;
+    let requires_fsync = !engine.config.accepts_fsync_off;
+    let write = health_checks::write(&engine.pool, engine.instance, &report.troubles, requires_fsync);
+    let written = timeout(LIMIT, write).await;
     // Without a heartbeat nobody reads the row, so every refusal goes to Redis too.
     let refuses = report.troubles.iter().any(|trouble| trouble.cause.refuses_submissions());
     let shared = engine.streams.share_report(engine.instance, refuses.then_some(&report)).await;

@@ -1,8 +1,10 @@
 //! EventTrimmer: deletes the oldest events early when Redis nears its memory limit, so that jobs and results have room.
+//! It first recreates the consumer groups that Redis has lost, because only a group protects its events.
 //!
 //! Boundary: none; repeating its work is harmless.
 //! Takes: the oldest entries of `events` and `own-events` that every consumer group has acknowledged.
-//! Leaves: those entries deleted, and the ID of the last one beside each stream, in one script call.
+//! Leaves: those entries deleted, and the ID of the last one beside each stream, in one script call. The groups' names
+//! are kept in `consumer_groups`.
 //! If it dies here: the next pass measures the memory again.
 //! Poison: none.
 
@@ -13,7 +15,7 @@ use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::redis_memory::Memory;
 use judge_relay_store::StoreResult;
-use judge_relay_store::recovery::{redis_history, stream_losses};
+use judge_relay_store::recovery::{consumer_groups, redis_history, stream_losses};
 use judge_relay_stream::EVENT_STREAMS;
 use judge_relay_supervision::Progress;
 
@@ -44,23 +46,49 @@ impl Periodic for EventTrimmer {
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
     let mut memory = engine.streams.memory().await?;
     let mut progress = if memory == Memory::Unlimited { Progress::Idle } else { Progress::Done };
+    // Read first, so that no entry goes that arrives after the groups were checked, or after a failover in this pass.
+    let now_ms = engine.streams.now_ms().await?;
+    // Trimming must continue while PostgreSQL is down, so this error is returned last.
+    let restored = restore_groups(engine).await;
     if engine.streams.needs_trimming(memory).await? {
-        progress = trim(engine, &mut memory).await?;
+        let newest_ms = newest_that_may_go(engine, now_ms, restored.is_ok()).await?;
+        progress = trim(engine, &newest_ms, &mut memory).await?;
     }
     let groups = engine.streams.blocking_groups(memory).await?;
     METRICS.group_fills_redis.reset();
     for group in groups {
         METRICS.group_fills_redis.with_label_values(&[&group.label()]).set(1);
     }
-    Ok(progress)
+    restored.map(|()| progress)
+}
+
+/// Recreates the groups that Redis has lost, and records those that were created or deleted since the last pass.
+async fn restore_groups(engine: &Engine) -> anyhow::Result<()> {
+    if engine.awaits_decision() {
+        // Nobody would read the original's groups in a copy.
+        return Ok(());
+    }
+    for stream in EVENT_STREAMS {
+        let known = consumer_groups::list(&engine.pool, stream).await?;
+        let groups = engine.streams.restore_groups(stream, &known).await?;
+        for name in &groups.recreated {
+            log::warn!("{NAME}: recreated the consumer group {stream}/{}, which Redis had lost", name.escape_ascii());
+        }
+        for name in groups.all.difference(&known) {
+            consumer_groups::remember(&engine.pool, stream, name).await?;
+        }
+        for name in known.difference(&groups.all) {
+            consumer_groups::forget(&engine.pool, stream, name).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Trims until there is enough memory or nothing else may go, and keeps `memory` up to date.
-async fn trim(engine: &Engine, memory: &mut Memory) -> anyhow::Result<Progress> {
-    let newest_ms = newest_that_may_go(engine).await?;
+async fn trim(engine: &Engine, newest_ms: &[(Destination, u64)], memory: &mut Memory) -> anyhow::Result<Progress> {
     let mut entries_left = memory.entries_to_trim_min(engine.streams.lengths(EVENT_STREAMS).await?.iter().sum());
     for _ in 0..BATCHES_MAX {
-        let counts = engine.streams.trim_early(&newest_ms, *memory).await?;
+        let counts = engine.streams.trim_early(newest_ms, *memory).await?;
         for ((stream, _), count) in newest_ms.iter().zip(&counts) {
             METRICS.events_trimmed_total.with_label_values(&[stream.as_str()]).inc_by(*count as u64);
         }
@@ -74,17 +102,17 @@ async fn trim(engine: &Engine, memory: &mut Memory) -> anyhow::Result<Progress> 
     Ok(Progress::More)
 }
 
-/// The time of the newest entry that may go from each stream. The Reconciler doesn't resend events that are older than
-/// the last trimmed one. So after a restart or failover, recent events stay until it has found those that Redis lost.
-async fn newest_that_may_go(engine: &Engine) -> anyhow::Result<[(Destination, u64); 2]> {
-    // The time is read first, so that it also protects the entries of a master that takes over during this pass.
-    let now_ms = engine.streams.now_ms().await?;
+/// The time of the newest entry that may go from each stream. Recent entries stay while a lost group may still need them.
+/// And the Reconciler doesn't resend events that are older than the last trimmed one. So after a restart or failover,
+/// recent events stay until it has found those that Redis lost.
+async fn newest_that_may_go(engine: &Engine, now_ms: u64, has_groups: bool) -> anyhow::Result<[(Destination, u64); 2]> {
     let history = engine.streams.history().await?;
     // While PostgreSQL is down, a failover can't be ruled out, so recent events stay. Older ones still make room.
-    let is_compared = is_compared(engine, history).await.unwrap_or(false);
-    let protected = if is_compared { Duration::ZERO } else { engine.config.pace.events_resend };
-    let events_ms = now_ms.saturating_sub(protected.as_millis().try_into()?);
-    Ok([(Destination::EVENTS, events_ms), (Destination::OWN_EVENTS, now_ms)])
+    let is_compared = has_groups && is_compared(engine, history).await.unwrap_or(false);
+    let recent_ms = now_ms.saturating_sub(engine.config.pace.events_resend.as_millis().try_into()?);
+    let events_ms = if is_compared { now_ms } else { recent_ms };
+    let own_events_ms = if has_groups { now_ms } else { recent_ms };
+    Ok([(Destination::EVENTS, events_ms), (Destination::OWN_EVENTS, own_events_ms)])
 }
 
 /// Whether the Reconciler knows this master and has no events left to compare with its stream.

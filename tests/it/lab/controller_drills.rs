@@ -100,6 +100,18 @@ fn unread_events_do_not_fill_a_small_redis() {
 
 #[test]
 #[ignore = "slow"]
+fn an_unread_group_does_not_fill_a_small_redis() {
+    short("small-redis", "unread-group", 2_500);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_group_survives_the_restart_of_a_small_redis() {
+    short("small-redis", "empty-restart", 2_500);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_single_submission_recovers_from_unreachable() {
     short("recovery", "unreachable", 1);
 }

@@ -85,7 +85,9 @@ async fn only_a_new_address_together_with_new_keys_needs_a_decision() {
     assert!(!admits(&copy, "three", &[key("k1", 'd')]).await);
     assert!(admits(&database, "three", &[key("k1", 'd')]).await);
     assert!(!admits(&database, "four", &[key("k1", 'e')]).await);
+    copy.execute("insert into consumer_groups values ('events', 'backend')").await;
     assert!(run(&copy, &["database", "copy", "--confirm"]).status.success());
+    assert_eq!(copy.row("select count(*) from consumer_groups").await, "0", "nobody would read them in the copy");
     assert!(admits(&copy, "four", &[key("k1", 'e')]).await);
     assert!(!admits(&copy, "one", &[key("k1", 'a')]).await, "the original's settings are new to the copy");
 }

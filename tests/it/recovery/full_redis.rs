@@ -1,15 +1,20 @@
-//! A Redis near its memory limit: which events EventTrimmer deletes, and what the Reconciler and the status make of it.
+//! A Redis near its memory limit: which events are trimmed or held back, and what the Reconciler and the status make of it.
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use actix::Actor;
 use judge_relay::actors::Engine;
+use judge_relay::actors::delivery::outbox_poller::OutboxPoller;
+use judge_relay::actors::delivery::stream_publisher::StreamPublisher;
+use judge_relay::actors::events::{event_log_writer, own_event_forwarder, own_event_publisher};
 use judge_relay::actors::recovery::reconciler;
 use judge_relay::actors::upkeep::event_trimmer;
 use judge_relay_lab::stores::{Listen, PrivateRedis, StoreOptions};
 use judge_relay_operations::reports::status::{Notice, StoreFacts};
 use judge_relay_supervision::Progress;
 use redis::aio::MultiplexedConnection;
+use redis::streams::StreamInfoGroupsReply;
 use redis::{FromRedisValue, InfoDict};
 
 use super::{events_in_stream, publish_events, replica};
@@ -85,6 +90,38 @@ impl Site {
         self.database.judged(new_submission(key), "Accepted").await;
         publish_events(&self.database, &self.engine).await
     }
+
+    /// Runs a new OutboxPoller once, and returns how many job rows and events still wait.
+    async fn poll(&self) -> String {
+        let publisher = StreamPublisher::new(Arc::clone(&self.engine)).start();
+        OutboxPoller::new(Arc::clone(&self.engine), publisher).publish_due().await.unwrap();
+        let waiting = "select format('%s jobs, %s events', count(*) filter (where destination <> 'events'),
+                                     count(*) filter (where destination = 'events'))
+                       from outbox_events where published_at is null and superseded_at is null";
+        self.database.row(waiting).await
+    }
+
+    /// Adds own events with payloads of about this size to the event log.
+    async fn log_own_events(&self, count: usize, bytes: usize) {
+        let payload = format!("jsonb_build_object('text', repeat('x', {bytes}))");
+        let publish = format!("select publish('order', 'a', 'Exported', {payload}) from generate_series(1, {count})");
+        self.database.execute(&publish).await;
+        while own_event_forwarder::pass(&self.engine).await.unwrap() != Progress::Idle {}
+        while event_log_writer::pass(&self.engine, false).await.unwrap() != Progress::Idle {}
+    }
+
+    /// Returns how many own events one batch adds to their stream.
+    async fn publish_own_batch(&self) -> usize {
+        let before: usize = self.run(&format!("XLEN {OWN_EVENTS}")).await;
+        own_event_publisher::pass(&self.engine).await.unwrap();
+        self.run::<usize>(&format!("XLEN {OWN_EVENTS}")).await - before
+    }
+
+    /// Each group of a stream, with the last entry that it has read.
+    async fn groups(&self, key: &str) -> Vec<String> {
+        let reply: StreamInfoGroupsReply = self.run(&format!("XINFO GROUPS {key}")).await;
+        reply.groups.iter().map(|group| format!("{} {}", group.name, group.last_delivered_id)).collect()
+    }
 }
 
 #[actix::test]
@@ -142,6 +179,104 @@ async fn events_stay_until_every_group_has_acknowledged_them() {
         assert!((1_000..2_500).contains(&site.trim().await[position]));
         assert_eq!(site.codes().await, ["events_trimmed"]);
     }
+}
+
+#[actix::test]
+async fn events_are_held_back_for_a_group_and_jobs_are_not() {
+    let site = Site::start().await;
+    site.append(EVENTS, 3_000).await;
+    site.run::<()>(&format!("XGROUP CREATE {EVENTS} forgotten 0")).await;
+    site.fill_to(70).await;
+    site.database.judged(new_submission("fits"), "Accepted").await;
+    assert_eq!(site.poll().await, "0 jobs, 0 events");
+    assert!(site.codes().await.is_empty());
+
+    site.fill_to(80).await;
+    site.database.judged(new_submission("waits"), "Accepted").await;
+    site.database.submit(2).await;
+    assert_eq!(site.poll().await, "0 jobs, 1 events");
+    assert_eq!(site.codes().await, ["group_fills_redis"]);
+    site.log_own_events(1, 10).await;
+    assert_eq!(site.database.row("select count(*) from event_log").await, "3");
+    assert_eq!(site.publish_own_batch().await, 1, "the other stream isn't affected");
+
+    site.run::<()>(&format!("XGROUP SETID {EVENTS} forgotten $")).await;
+    assert_eq!(site.poll().await, "0 jobs, 0 events");
+    assert!(site.codes().await.is_empty());
+}
+
+#[actix::test]
+async fn own_events_are_held_back_for_a_group() {
+    let site = Site::start().await;
+    site.append(OWN_EVENTS, 3_000).await;
+    site.run::<()>(&format!("XGROUP CREATE {OWN_EVENTS} forgotten 0")).await;
+    site.log_own_events(2, 10).await;
+    site.fill_to(80).await;
+    assert_eq!(site.publish_own_batch().await, 0);
+    site.run::<()>(&format!("XGROUP DESTROY {OWN_EVENTS} forgotten")).await;
+    assert_eq!(site.publish_own_batch().await, 2);
+}
+
+#[actix::test]
+async fn a_batch_of_own_events_is_limited_by_size_and_free_memory() {
+    let site = Site::start().await;
+    site.log_own_events(1, 10).await;
+    site.log_own_events(20, 60_000).await;
+    assert_eq!(site.publish_own_batch().await, 9);
+    let used: u64 = site.run::<InfoDict>("INFO memory").await.get("used_memory").unwrap();
+    site.run::<()>(&format!("CONFIG SET maxmemory {}", used + 1_200_000)).await;
+    assert!((1..=3).contains(&site.publish_own_batch().await));
+}
+
+#[actix::test]
+async fn lost_groups_return_before_their_events_are_trimmed_and_deleted_ones_do_not() {
+    let site = Site::start().await;
+    for key in [EVENTS, OWN_EVENTS] {
+        for group in ["away", "retired"] {
+            site.run::<()>(&format!("XGROUP CREATE {key} {group} $ MKSTREAM")).await;
+        }
+        site.trim().await;
+        site.run::<()>(&format!("XGROUP DESTROY {key} retired")).await;
+        site.trim().await;
+        assert_eq!(site.groups(key).await, ["away 0-0"]);
+    }
+
+    // The second loss comes while the groups still wait for their streams.
+    for _ in 0..2 {
+        site.run::<()>("FLUSHALL").await;
+        site.trim().await;
+        assert_eq!(site.run::<usize>(&format!("EXISTS {EVENTS}")).await, 0, "only the Reconciler creates it");
+    }
+    site.append(EVENTS, 10).await;
+    site.append(OWN_EVENTS, 10).await;
+    site.run::<()>("CONFIG SET maxmemory 1").await;
+    assert_eq!(site.trim().await, [10, 10]);
+    for key in [EVENTS, OWN_EVENTS] {
+        assert_eq!(site.groups(key).await, ["away 0-0"]);
+    }
+}
+
+#[actix::test]
+async fn recent_own_events_stay_while_the_groups_cannot_be_read() {
+    let site = Site::start().await;
+    site.append(OWN_EVENTS, 10).await;
+    site.log_own_events(1, 10).await;
+    site.publish_own_batch().await;
+    site.database.execute("alter table consumer_groups rename to unreadable").await;
+    site.run::<()>("CONFIG SET maxmemory 1").await;
+    event_trimmer::pass(&site.engine).await.unwrap_err();
+    assert_eq!(site.run::<usize>(&format!("XLEN {OWN_EVENTS}")).await, 1);
+}
+
+#[actix::test]
+async fn an_eviction_policy_is_reported_if_redis_has_a_limit() {
+    let site = Site::start().await;
+    site.run::<()>("CONFIG SET maxmemory-policy volatile-lru").await;
+    assert!(site.codes().await.is_empty());
+    site.fill_to(10).await;
+    assert_eq!(site.codes().await, ["redis_evicts"]);
+    site.run::<()>("CONFIG SET maxmemory-policy noeviction").await;
+    assert!(site.codes().await.is_empty());
 }
 
 #[actix::test]

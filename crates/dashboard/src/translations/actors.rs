@@ -58,7 +58,7 @@ wording! {
     GaugeCollector "读取各队列的长度，用于监控指标。"
     StorageMonitor "测量复制槽、表和磁盘。"
     RetentionSweeper "分小批删除过期数据。"
-    EventTrimmer "在 Redis 接近内存上限时提前删除最旧的事件。"
+    EventTrimmer "重建 Redis 丢失的消费组，并在 Redis 接近内存上限时提前删除最旧的事件。"
     StreamEraser "从事件流中移除已删除用户的条目。"
     ArchiveWriter "将已删除的记录从 `archive_queue` 移入归档文件。"
     CounterKeeper "维护提交数和通过题数的计数。"

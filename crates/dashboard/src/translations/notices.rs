@@ -39,6 +39,10 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
             "PostgreSQL 报告了错误",
             "`judge-relay status` 和日志会显示该错误。如果错误与某个表有关，请运行 `judge-relay check`，并检查是否有人添加了触发器或约束。",
         ],
+        PostgresFsyncOff => [
+            "PostgreSQL 关闭了 fsync，断电可能丢失已确认的提交和评测结果",
+            "请设置 `fsync = on`。如果服务商以其他方式保证事务持久化，请设置 `JUDGE_RELAY_ACCEPT_FSYNC_OFF=true`。",
+        ],
         RowsMissing => {
             ["服务所需的表已被清空", "`judge-relay status` 和 `judge-relay check` 会列出相关的表和修复方法。"]
         }
@@ -63,6 +67,10 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         RedisError => {
             ["Redis 拒绝连接或报告了错误", "`judge-relay status` 和日志会显示该错误。排队的工作在 PostgreSQL 中等待。"]
         }
+        RedisEvicts => [
+            "Redis 的 maxmemory-policy 为 {}，内存满时会删除键",
+            "请将 maxmemory-policy 设为 noeviction，否则 Redis 流的消费者可能漏收或重复收到事件。",
+        ],
         DnsFailing => [
             "PostgreSQL 或 Redis 主机名的 DNS 解析缓慢或失败",
             "请检查主机名以及 /etc/resolv.conf 中的每个域名服务器。失效的域名服务器会拖慢每个新连接。",
@@ -240,8 +248,8 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
             "请查看其投递的最近错误。事件在 `JUDGE_RELAY_KEEP_EVENTS_DAYS` 之后即使未投递也会被删除。",
         ],
         GroupFillsRedis => [
-            "消费组 {} 未确认其事件，Redis 内存即将耗尽",
-            "Redis 内存满后评测会停止。请让该组的消费者读取并确认事件，或提高 maxmemory。如果该组已无人使用，请用 Redis 命令 {} 删除它。",
+            "消费组 {} 未确认最旧的事件，Redis 已没有空间存放更多事件",
+            "该流的新事件正在 PostgreSQL 中等待，其所有消费组都暂时收不到。请让该组的消费者读取并确认事件，或提高 maxmemory。如果该组已无人使用，请用 Redis 命令 {} 删除它。",
         ],
         EventsTrimmed => [
             "为了不超出 Redis 的内存上限，流 {} 中的事件目前只保留 {}",

@@ -35,7 +35,7 @@ texts! {
     StorageMonitor "Measures replication slots, tables and the disk."
 
     RetentionSweeper "Deletes expired data in small batches."
-    EventTrimmer "Deletes the oldest events early when Redis nears its memory limit."
+    EventTrimmer "Recreates lost consumer groups, and deletes the oldest events early when Redis nears its memory limit."
     StreamEraser "Deletes the entries of erased users from the events stream."
     ArchiveWriter "Moves deleted rows from `archive_queue` into the archive's files."
     CounterKeeper "Keeps the counters of submissions and solved problems."

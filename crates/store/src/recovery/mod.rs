@@ -4,6 +4,7 @@
 //! | lost by | what | module |
 //! |---|---|---|
 //! | Redis | a stream or its consumer group | [`stream_losses`] |
+//! | Redis | the users' consumer groups | [`consumer_groups`] |
 //! | Redis | recent writes, in a restart or failover | [`redis_history`] |
 //! | Redis | published intents and events | [`lost_intents`], [`lost_events`] |
 //! | the controller | jobs | [`lost_jobs`] |
@@ -13,14 +14,15 @@
 //! [`crash_suspects`] finds a job that crashes the judger, [`copies`] tells a copy of the database from the original,
 //! and [`reconciliation`] checks by counting that no submission is missing.
 //!
-//! Tables: `stream_marks`, `stream_losses`, `watermarks`, `data_losses`, `missing_submissions`, `deployment_marks`,
-//! `crash_suspects`, `ledger`, `ledger_moves`.
+//! Tables: `stream_marks`, `stream_losses`, `consumer_groups`, `watermarks`, `data_losses`, `missing_submissions`,
+//! `deployment_marks`, `crash_suspects`, `ledger`, `ledger_moves`.
 //!
 //! Invariants:
 //!
 //! * A repair sends nothing. It makes outbox rows due, and they take the ordinary way.
 //! * Every repair is a compare-and-set, so any replica may repeat it.
 
+pub mod consumer_groups;
 pub mod copies;
 pub mod crash_suspects;
 pub mod data_losses;

@@ -1,13 +1,14 @@
 //! OutboxPoller: leases the outbox rows that are due, and hands them to StreamPublisher.
 //!
 //! Boundary: an outbox row is leased, but it isn't in Redis yet.
-//! Takes: due rows of `outbox_events`, in fair order, as many as `admission` allows.
+//! Takes: due rows of `outbox_events`, in fair order, as many as `admission` and `event_limit` allow.
 //! Leaves: the rows leased (owner, fence, deadline) and a `PublishBatch` on its way.
 //! If it dies here: the leases run out and the rows are claimed again under a higher fence.
 //! Drill: `kill-points` at `claimed`.
 //! Poison: none; the poller does not read payloads.
 
 mod admission;
+mod event_limit;
 mod pace;
 
 use std::sync::Arc;
@@ -26,6 +27,7 @@ use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
 use self::admission::WaitingLane;
+use self::event_limit::EventLimit;
 use self::pace::{Claimed, POLL_INTERVAL_MAX, Throttle};
 use crate::actors::delivery::stream_publisher::StreamPublisher;
 use crate::actors::periodic::{Periodic, Schedule};
@@ -49,6 +51,7 @@ pub struct OutboxPoller {
     publishing: Publishing,
     /// Counts the claims, to rotate the lane that goes first when a batch is too small for all.
     turn: usize,
+    event_limit: EventLimit,
     last_batch: LastBatch,
     throttle: Throttle,
 }
@@ -98,12 +101,13 @@ impl OutboxPoller {
             lines: Lines::default(),
             is_changing_lines: false,
             turn: 0,
+            event_limit: EventLimit::default(),
             last_batch: LastBatch::Succeeded,
             throttle: Throttle::default(),
         }
     }
 
-    /// Claims a batch of events and as many intents as the lanes admit, and has them published.
+    /// Claims as many events as Redis has room for and as many job rows as the lanes admit, and has them published.
     pub async fn publish_due(&mut self) -> anyhow::Result<Progress> {
         let batch = self.engine.config.pace.batch;
         if self.last_batch == LastBatch::Failed {
@@ -117,14 +121,22 @@ impl OutboxPoller {
         self.is_changing_lines = true;
         self.lines.refresh(&self.engine.pool).await?;
         self.report_backlog();
+        // One broken stream must not stop the others, so the errors of `events` and `lanes` are returned last.
+        let events = match self.lines.has_events() {
+            true => self.event_limit.rows(&self.engine.streams, batch).await,
+            false => Ok(0),
+        };
+        let event_rows = events.as_ref().copied().unwrap_or(0);
+        if event_rows == 0 {
+            self.lines.pause_events();
+        }
         if self.lines.is_empty() {
             self.is_changing_lines = false;
-            return Ok(Progress::Idle);
+            return Ok(events.map(|_| Progress::Idle)?);
         }
-        // A lane's broken stream must not stop the events, so this error is returned last.
         let mut lanes = self.waiting_lanes().await;
         let mut claim = Claim::new(self.engine.instance, self.engine.config.pace.lease);
-        match self.fill(&mut claim, lanes.as_deref_mut().unwrap_or_default()).await {
+        match self.fill(&mut claim, event_rows, lanes.as_deref_mut().unwrap_or_default()).await {
             // An error would leave the leased rows unpublished until their leases expire.
             Err(error) if !claim.rows.is_empty() => {
                 log::warn!("{NAME}: {error}; the rows that were claimed before are published");
@@ -136,6 +148,7 @@ impl OutboxPoller {
         let claimed = Claimed::of(rows, batch, &self.lines);
         self.is_changing_lines = false;
         let progress = pace::after_batch(claimed, published?, claimed_at.elapsed());
+        events?;
         lanes.map(|_| progress)
     }
 
@@ -146,7 +159,7 @@ impl OutboxPoller {
     }
 
     /// Divides a batch among the lanes by weight. What a lane does not use goes to the others.
-    async fn fill(&mut self, claim: &mut Claim, lanes: &mut [WaitingLane]) -> StoreResult<()> {
+    async fn fill(&mut self, claim: &mut Claim, event_rows: usize, lanes: &mut [WaitingLane]) -> StoreResult<()> {
         for lane in &*lanes {
             if let Some(line) = self.lines.line_mut(&lane.destination) {
                 line.hold_back(&lane.admission);
@@ -155,7 +168,7 @@ impl OutboxPoller {
         let turn = self.turn;
         self.turn = turn.wrapping_add(1);
         let mut left = self.engine.config.pace.batch;
-        let mut events = Some((Destination::EVENTS, Admission::of_any(left)));
+        let mut events = Some((Destination::EVENTS, Admission::of_any(event_rows)));
         loop {
             let claimants: Vec<_> =
                 lanes.iter().map(|lane| Claimant { weight: lane.weight, wants: lane.admission.rows }).collect();

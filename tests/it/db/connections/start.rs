@@ -42,6 +42,7 @@ async fn a_process_is_ready_from_the_first_writable_migrated_database_on() {
     let service = TestApp::builder()
         .database_url(&postgres.url())
         .variable("JUDGE_RELAY_MIGRATE", "false")
+        .variable("JUDGE_RELAY_ACCEPT_FSYNC_OFF", "false")
         .log("info")
         .spawn()
         .await;
@@ -59,6 +60,7 @@ async fn a_process_is_ready_from_the_first_writable_migrated_database_on() {
     assert_eq!(service.log().matches("ready: judge-relay ").count(), 1, "{}", service.log());
     let reports_fsync = |line: &str| line.contains(" ERROR ") && line.contains("JUDGE_RELAY_ACCEPT_FSYNC_OFF=true");
     assert!(service.log().lines().any(reports_fsync), "fsync off must be logged as an error: {}", service.log());
+    until_contains("postgres_fsync_off", async || service.get("/v1/status", ADMIN_TOKEN).await.text).await;
     postgres.kill().unwrap();
     assert_eq!(service.get("/v1/submissions", ADMIN_TOKEN).await.status, 503);
     assert_eq!(service.get("/readyz", ADMIN_TOKEN).await.status, 200);

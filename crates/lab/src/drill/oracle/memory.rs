@@ -1,14 +1,19 @@
-//! Measures and limits Redis's memory, with none of the service's own code.
+//! Measures and limits Redis's memory and acts as a consumer, with none of the service's own code.
 
 use std::collections::HashMap;
 
 use anyhow::Context;
 use redis::aio::MultiplexedConnection;
-use redis::{FromRedisValue, InfoDict, Value};
+use redis::streams::{StreamInfoGroupsReply, StreamReadOptions, StreamReadReply};
+use redis::{AsyncCommands, FromRedisValue, InfoDict, Value};
 
 use super::streams::connect;
 
+/// Entries that a consumer reads at once.
+const PAGE: usize = 100;
+
 /// A connection to the drill's Redis.
+#[derive(Clone)]
 pub(in crate::drill) struct MemoryMeter(MultiplexedConnection);
 
 impl MemoryMeter {
@@ -21,6 +26,31 @@ impl MemoryMeter {
         let limit = self.info("memory").await?.get::<usize>("used_memory").context("no used_memory")? + room;
         redis::cmd("CONFIG").arg(("SET", "maxmemory", limit)).exec_async(&mut self.0).await?;
         Ok(limit)
+    }
+
+    pub async fn create_group(&mut self, key: &str, group: &str) -> anyhow::Result<()> {
+        Ok(self.0.xgroup_create(key, group, "0").await?)
+    }
+
+    pub async fn destroy_group(&mut self, key: &str, group: &str) -> anyhow::Result<()> {
+        Ok(self.0.xgroup_destroy(key, group).await?)
+    }
+
+    pub async fn groups(&mut self, key: &str) -> anyhow::Result<Vec<String>> {
+        let reply: StreamInfoGroupsReply = self.0.xinfo_groups(key).await?;
+        Ok(reply.groups.into_iter().map(|group| group.name).collect())
+    }
+
+    /// Reads and acknowledges a group's next events, and returns their IDs.
+    pub async fn consume(&mut self, key: &str, group: &str) -> anyhow::Result<Vec<String>> {
+        let options = StreamReadOptions::default().group(group, "drill").count(PAGE);
+        let reply: Option<StreamReadReply> = self.0.xread_options(&[key], &[">"], &options).await?;
+        let mut event_ids = Vec::new();
+        for entry in reply.into_iter().flat_map(|reply| reply.keys).flat_map(|stream| stream.ids) {
+            let () = self.0.xack(key, group, &[&entry.id]).await?;
+            event_ids.push(entry.get("event_id").context("no event_id")?);
+        }
+        Ok(event_ids)
     }
 
     pub async fn bytes_of(&mut self, key: &str) -> anyhow::Result<usize> {

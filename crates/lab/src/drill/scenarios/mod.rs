@@ -16,6 +16,7 @@ use self::context::Context;
 pub(super) use self::context::body;
 use self::failures::{Delay, Loss, Outage};
 use self::priority::Backlog;
+use self::small_redis::Consumers;
 use super::catalogue::{Drill, Kind, Size};
 use super::environment::DrillEnvironment;
 use super::fault::Plan;
@@ -41,7 +42,7 @@ enum Scenario {
         problems: usize,
     },
     Recovery(Outage),
-    SmallRedis,
+    SmallRedis(Consumers),
 }
 
 /// One run of a scenario.
@@ -184,10 +185,14 @@ pub(super) const RECOVERY: Drill = drill(
 pub(super) const SMALL_REDIS: Drill = drill(
     "small-redis",
     "Redis's memory limit",
-    "Redis has room for a tenth of the events, and nobody reads them. Judging must continue, and no event may be \
-     published twice.",
+    "Redis has room for only some of the events. Nobody reads them, a consumer group stops reading, or Redis restarts \
+     without its data. Judging must continue, and no group may miss an event.",
     20_000,
-    &[variant("unread-events", 16, Scenario::SmallRedis)],
+    &[
+        variant("unread-events", 16, Scenario::SmallRedis(Consumers::None)),
+        variant("unread-group", 16, Scenario::SmallRedis(Consumers::Away)),
+        variant("empty-restart", 16, Scenario::SmallRedis(Consumers::AwayDuringRestart)),
+    ],
 );
 
 /// Runs the requested variants one after another, and adds their reports up.
@@ -251,7 +256,7 @@ async fn play(scenario: Scenario, baseline: f64, context: &Context<'_>) -> anyho
         Scenario::Lost(loss) => failures::lost_jobs(context, loss).await,
         Scenario::BrokenJudgers { broken, problems } => failures::broken_judgers(context, broken, problems).await,
         Scenario::Recovery(outage) => failures::recovery(context, outage).await,
-        Scenario::SmallRedis => small_redis::unread_events(context).await,
+        Scenario::SmallRedis(consumers) => small_redis::play(context, consumers).await,
     }
 }
 
@@ -267,7 +272,7 @@ fn plan(variant: &Variant, is_short: bool) -> Plan {
         // The full form shows that new submissions do not wait until the old jobs count as lost.
         Scenario::Lost(_) if is_short => quick_losses.to_vec(),
         Scenario::Recovery(_) => quick_losses.to_vec(),
-        Scenario::SmallRedis => vec![("JUDGE_RELAY_DEDUP_TTL_MS", small_redis::DEDUP_TTL_MS)],
+        Scenario::SmallRedis(_) => vec![("JUDGE_RELAY_DEDUP_TTL_MS", small_redis::DEDUP_TTL_MS)],
         Scenario::Priority(_) | Scenario::Slow(_) | Scenario::Lost(_) => Vec::new(),
     };
     if variant.has_observer_key {
@@ -278,7 +283,7 @@ fn plan(variant: &Variant, is_short: bool) -> Plan {
     let breaks = match variant.scenario {
         // Checkers of several problems that fail while nothing else is judged look like broken workers.
         Scenario::Priority(_) | Scenario::Unlimited(_) | Scenario::BrokenChecker { problems: 1 } => None,
-        Scenario::SmallRedis => Some(Part::Redis),
+        Scenario::SmallRedis(_) => Some(Part::Redis),
         _ => Some(Part::Judge),
     };
     let calm = Switches { judge_parallel: variant.judgers, ..Switches::default() };

@@ -52,6 +52,11 @@ impl NoticeCode {
                 "You can find the error in the log or by running `judge-relay status`. If it's about a table, run \
                  `judge-relay check` and look for triggers or constraints that someone has added.",
             ],
+            PostgresFsyncOff => [
+                "PostgreSQL has fsync turned off, so a power failure can lose acknowledged submissions and verdicts",
+                "Set fsync = on. If your provider makes commits durable in some other way, set \
+                 JUDGE_RELAY_ACCEPT_FSYNC_OFF=true.",
+            ],
             RowsMissing => [
                 "A table that the service needs has been emptied",
                 "Run `judge-relay status` or `judge-relay check` to see which tables are affected and how to fix them.",
@@ -88,6 +93,11 @@ impl NoticeCode {
                 "Redis is rejecting the connection or reporting an error",
                 "You can find the error in the log or by running `judge-relay status`. Queued work waits in \
                  PostgreSQL.",
+            ],
+            RedisEvicts => [
+                "Redis deletes keys when it's full, because its maxmemory-policy is {}",
+                "Set maxmemory-policy to noeviction. Otherwise, consumers of the Redis streams can miss events or get \
+                 them twice.",
             ],
             DnsFailing => [
                 "DNS lookups for the PostgreSQL or Redis host are slow or failing",
@@ -363,9 +373,10 @@ impl NoticeCode {
                  even if they haven't been delivered.",
             ],
             GroupFillsRedis => [
-                "Redis is running out of memory because the consumer group {} hasn't acknowledged its events",
-                "Judging stops when Redis is full. Get the group's consumers to read and acknowledge their events, or \
-                 raise maxmemory. If nobody uses the group, remove it with the Redis command {}.",
+                "Redis has no room for more events because the consumer group {} hasn't acknowledged the oldest ones",
+                "The stream's new events are waiting in PostgreSQL, so none of its groups get them. Get the group's \
+                 consumers to read and acknowledge their events, or raise maxmemory. If nobody uses the group, remove \
+                 it with the Redis command {}.",
             ],
             EventsTrimmed => [
                 "To stay within Redis's memory limit, the stream {} is keeping events for only {}",

@@ -63,6 +63,7 @@ pub struct StoreFacts {
     rights: Vec<WrongRights>,
     consumers: Vec<ConsumerLag>,
     shortage: Shortage,
+    lacks_fsync: bool,
     /// Empty for a tenant's token: it describes the whole server.
     storage: Storage,
     /// How to move the data of `up` to a newer PostgreSQL. None for a tenant's token.
@@ -88,6 +89,7 @@ impl StoreFacts {
         Ok(StoreFacts {
             consumers,
             shortage: Shortage::default(),
+            lacks_fsync: health_checks::lacks_fsync(pool).await?,
             missing_rows,
             is_partial: false,
             is_unreadable: false,
@@ -264,6 +266,9 @@ impl StoreFacts {
         found.extend(self.shortage.shortened.iter().map(|(stream, kept)| {
             Notice::new(C::EventsTrimmed, [Argument::verbatim(stream), Argument::seconds(kept.as_secs_f64())])
         }));
+        let policy = self.shortage.eviction_policy.as_ref();
+        found.extend(policy.map(|policy| Notice::new(C::RedisEvicts, [Argument::verbatim(policy)])));
+        found.extend(self.lacks_fsync.then(|| Notice::new(C::PostgresFsyncOff, [])));
         found.extend(self.losses.iter().map(|loss| lost(loss, &self.tenant)));
         found.extend(super::storage::problems(&self.storage));
         ranked(found)

@@ -39,15 +39,28 @@ pub async fn try_inserts(pool: &Pool) -> StoreResult<()> {
     Ok(pool.get().await?.batch_execute(TRY_INSERTS).await?)
 }
 
-/// Stores the problems that one replica has found.
-pub async fn write(pool: &Pool, instance: Uuid, troubles: &[StoreFault]) -> StoreResult<()> {
+/// Stores the problems that one replica has found, and whether it counts `fsync=off` as one.
+pub async fn write(pool: &Pool, instance: Uuid, troubles: &[StoreFault], requires_fsync: bool) -> StoreResult<()> {
     let statement = sql!(
-        "update instances set troubles = {troubles} where instance_id = {instance} and troubles <> {troubles}",
+        "update instances set troubles = {troubles}, requires_fsync = {requires_fsync}
+         where instance_id = {instance} and (troubles <> {troubles} or requires_fsync <> {requires_fsync})",
         instance,
+        requires_fsync,
         troubles = serde_json::json!(troubles)
     );
     statement.execute(&mut pool.get().await?).await?;
     Ok(())
+}
+
+/// Whether the server has `fsync` off although a live replica requires it. A command doesn't have the replicas' variables.
+pub async fn lacks_fsync(pool: &Pool) -> StoreResult<bool> {
+    let statement = sql!(
+        "select not current_setting('fsync')::bool and exists (
+             select from instances
+             where requires_fsync and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < {dead_after_seconds})",
+        dead_after_seconds = DEAD_AFTER_SECONDS
+    );
+    Ok(statement.get_result(&mut pool.get().await?).await?)
 }
 
 /// The reports of the live replicas that have found problems.

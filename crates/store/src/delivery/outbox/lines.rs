@@ -119,6 +119,18 @@ impl Lines {
         self.all.iter_mut().find(|one| one.destination == *destination).map(|one| &mut one.line)
     }
 
+    /// Whether events wait.
+    pub fn has_events(&self) -> bool {
+        self.all.iter().any(|one| one.destination == Destination::EVENTS && !one.line.is_empty())
+    }
+
+    /// Treats the events like a paused lane until the next refresh.
+    pub fn pause_events(&mut self) {
+        if let Some(events) = self.all.iter_mut().find(|one| one.destination == Destination::EVENTS) {
+            events.weight = 0;
+        }
+    }
+
     /// Whether the next refresh may find further queues although nothing is written.
     pub fn is_scanning(&self) -> bool {
         !self.scan.is_finished()

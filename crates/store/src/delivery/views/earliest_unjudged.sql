@@ -13,7 +13,8 @@ cross join lateral (
 ) scope (scope_kind, scope_id)
 where scope_id is not null and state in ('pending', 'judging', 'parked') and excluded_at is null and id = any(array(
     select aggregate_id from outbox_events
-    where published_at is null and superseded_at is null and quarantined_at is null
+    -- Any number of events may be held back for a consumer group.
+    where destination like 'judge:%' and published_at is null and superseded_at is null and quarantined_at is null
     union all
     select aggregate_id from outbox_events where quarantined_at is not null
     union all

@@ -103,10 +103,10 @@ pub async fn record_original(pool: &Pool, by: &str, details: serde_json::Value) 
         .await
 }
 
-/// Forgets the replicas of the original, so that the next one that asks is the first.
+/// Forgets the replicas of the original, so that the next one that asks is the first, and its consumer groups.
 pub async fn record_copy(pool: &Pool, by: &str, details: serde_json::Value) -> StoreResult<()> {
     let action = Action { actor: by, action: "database.copy", target: "database", outcome: DONE, details };
-    record(pool, sql!("delete from deployment_marks"), action).await
+    record(pool, sql!("with forgotten as (delete from consumer_groups) delete from deployment_marks"), action).await
 }
 
 async fn record(pool: &Pool, statement: Sql<'_>, action: Action<'_>) -> StoreResult<()> {
