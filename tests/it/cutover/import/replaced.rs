@@ -1,6 +1,8 @@
 //! A live submission replaces the imported one with its external ID, user and problem.
 
 use judge_relay::actors::operator::rejudge_runner;
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::submission::Applied;
 use judge_relay_store::delivery::submissions::NewSubmission;
 use serde_json::{Value, json};
 
@@ -18,6 +20,14 @@ const ACCEPTED_ROW: &str = "1,ann,p,,AC,1700000000";
 /// A live submission with the external ID of [`ACCEPTED_ROW`].
 fn resent(key: &str) -> NewSubmission {
     NewSubmission { external_id: Some("1".into()), ..live(key, "ann") }
+}
+
+/// Imports the submission of [`ACCEPTED_ROW`] with a request, so that it can be rejudged.
+async fn import_with_request(database: &TestDatabase) -> SubmissionId {
+    let request: Value = request_text(1).parse().unwrap();
+    let row = json!({"id": 1, "user": "ann", "problem": "p", "verdict": "AC", "created_at": 1_700_000_000, "request": request});
+    import_file(&database.stores.database_url, &row.to_string(), &[]);
+    SubmissionId(database.row("select id from submissions").await.parse().unwrap())
 }
 
 #[tokio::test]
@@ -85,10 +95,7 @@ async fn a_verdict_during_the_imports_transaction_counts_once() {
 async fn a_replaced_submission_is_neither_included_nor_rejudged() {
     let relay = &TestApp::builder().by_hand().await;
     let database = &relay.database;
-    let request: Value = request_text(1).parse().unwrap();
-    let row = json!({"id": 1, "user": "ann", "problem": "p", "verdict": "AC", "created_at": 1_700_000_000, "request": request});
-    import_file(&database.stores.database_url, &row.to_string(), &[]);
-    let imported = database.row("select id from submissions").await;
+    let imported = import_with_request(database).await.to_string();
     database.judged(resent("key"), "WrongAnswer").await;
     for command in [&["include"][..], &["rejudge", "submission"]] {
         let (output, code) = json_of(database, &[command, &[&imported, "--json"]].concat());
@@ -100,4 +107,19 @@ async fn a_replaced_submission_is_neither_included_nor_rejudged() {
     }
     assert_eq!(database.rows("select state from rejudge_items order by submission_id").await, ["overtaken", "begun"]);
     assert_eq!(database.row(COUNTED).await, "1 0");
+}
+
+#[tokio::test]
+async fn a_rejudge_that_is_running_ends_without_an_event() {
+    let database = TestDatabase::fresh().await;
+    let imported = import_with_request(&database).await;
+    database.rejudge(imported).await;
+    let rejudging = database.accepted(imported).await;
+    database.judged(resent("key"), "WrongAnswer").await;
+    assert_eq!(database.apply(&[finish(&rejudging, "Accepted")]).await, [Applied::Stale]);
+    let events =
+        format!("select count(*) from outbox_events where aggregate_id = '{imported}' and destination = 'events'");
+    assert_eq!(database.row(&events).await, "0");
+    assert_eq!(database.row(COUNTED).await, "1 0");
+    assert_consistent(&database).await;
 }

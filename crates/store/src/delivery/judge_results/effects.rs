@@ -30,13 +30,14 @@ pub(super) async fn write(
     let judged = decided.iter().filter(|one| matches!(one.applied, Applied::Verdict(_)));
     let judged: Vec<Uuid> = judged.map(|one| one.incoming.submission.0).collect();
     transitions::end_overtaken_work(connection, &judged).await?;
-    let replacing: Vec<Uuid> =
-        judged.into_iter().filter(|id| rows.get(id).is_some_and(|row| row.replaces_import)).collect();
-    replaced_imports::replace(connection, &replacing).await?;
     write_retries(connection, decided, rows, blame, rules, random).await?;
     let finished: Vec<Uuid> = decided.iter().map(|one| one.incoming.judge_id.0).collect();
     transitions::forget_withdrawn(connection, &finished).await?;
-    write_parks(connection, decided).await
+    write_parks(connection, decided).await?;
+    // This comes last, because it ends a rejudge that the same batch may have retried or parked.
+    let replacing: Vec<Uuid> =
+        judged.into_iter().filter(|id| rows.get(id).is_some_and(|row| row.replaces_import)).collect();
+    replaced_imports::replace(connection, &replacing).await
 }
 
 /// Locks the attempts of these finishes and the live attempts that they overtake, in id order. The submissions' locks

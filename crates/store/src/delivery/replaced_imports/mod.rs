@@ -2,11 +2,12 @@
 //!
 //! The imported one counts until the live one has a verdict, and is excluded in that verdict's transaction. There is no
 //! event: a backend finds its row by the external id, and would exclude the live verdict. For the same reason, a
-//! replaced submission is never rejudged.
+//! replaced submission is never rejudged, and a rejudge that is still open ends without an event.
 
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
+use super::transitions;
 use crate::StoreResult;
 use crate::db::sql::{Sql, sql, sql_file};
 
@@ -36,8 +37,8 @@ pub(crate) async fn replace(connection: &mut AsyncPgConnection, ids: &[Uuid]) ->
     if ids.is_empty() {
         return Ok(());
     }
-    sql_file!("replace.sql", ids, counterpart = counterpart()).execute(connection).await?;
-    Ok(())
+    let replaced: Vec<Uuid> = sql_file!("replace.sql", ids, counterpart = counterpart()).load(connection).await?;
+    transitions::end_open_work(connection, &replaced, "cancelled", "judge-relay").await
 }
 
 /// Replaces what a verdict couldn't see because the import hadn't committed yet. Call it after that commit.

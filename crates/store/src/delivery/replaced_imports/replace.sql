@@ -1,5 +1,5 @@
--- Excludes the imported counterparts of live submissions that have a verdict. Triggers on `submissions` move the
--- counters, the accepts and the scores.
+-- Excludes the imported counterparts of live submissions that have a verdict, and returns them. Triggers on
+-- `submissions` move the counters, the accepts and the scores.
 
 with live as materialized (
     select s.id, s.tenant, s.idempotency_key, {counterpart} as imported_id
@@ -12,6 +12,9 @@ excluded_imports as (
     set
         excluded_at = coalesce(s.excluded_at, clock_timestamp()),
         exclusion_reason = coalesce(s.exclusion_reason, 'replaced by the live submission ' || live.id),
+        -- If it's being rejudged, it returns to its previous state, as after a cancellation.
+        state = case when s.verdict_generation is null then 'cancelled' else 'judged' end,
+        generation = coalesce(s.verdict_generation, s.generation),
         updated_at = clock_timestamp()
     from live
     where s.id = any(array(select imported_id from live)) and s.id = live.imported_id
@@ -20,10 +23,14 @@ excluded_imports as (
 
 marked as (
     update imported_submissions set is_replaced = true where submission_id = any(array(select id from excluded_imports))
-)
+),
 
 -- The live submission meets the deadlines that the imported one met, unless its request has a time of its own.
-update submission_keys k
-set submitted_at = e.created_at
-from excluded_imports e
-where k.tenant = e.tenant and k.idempotency_key = e.idempotency_key and k.submitted_at is null
+dated as (
+    update submission_keys k
+    set submitted_at = e.created_at
+    from excluded_imports e
+    where k.tenant = e.tenant and k.idempotency_key = e.idempotency_key and k.submitted_at is null
+)
+
+select id from excluded_imports
