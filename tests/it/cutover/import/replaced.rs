@@ -55,6 +55,20 @@ async fn the_imported_verdict_counts_until_there_is_a_live_one() {
 }
 
 #[tokio::test]
+async fn an_exclusion_passes_to_the_live_submission() {
+    let database = TestDatabase::fresh().await;
+    import(&database, ACCEPTED_ROW, &[]);
+    assert_eq!(json_of(&database, &["exclude", "1", "--reason", "copied", "--json"]).1, 0);
+    database.judged(resent("key"), "Accepted").await;
+    assert_eq!(database.rows("select exclusion_reason from submissions").await, ["copied", "copied"]);
+    assert_eq!(database.row("select count(*) from problem_stats_now where submits > 0").await, "0");
+    let events = "select event_type from outbox_events join submissions s on s.id = aggregate_id
+                  where idempotency_key = 'key' and destination = 'events' order by aggregate_sequence";
+    assert_eq!(database.rows(events).await, ["SubmissionJudged", "SubmissionCancelled"]);
+    assert_consistent(&database).await;
+}
+
+#[tokio::test]
 async fn another_user_or_problem_or_a_shadow_replaces_nothing() {
     let database = TestDatabase::fresh().await;
     import(&database, ACCEPTED_ROW, &[]);

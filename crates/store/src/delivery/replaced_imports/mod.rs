@@ -5,9 +5,12 @@
 //! replaced submission is never rejudged, and a rejudge that is still open ends without an event.
 
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::submission::operator;
 use uuid::Uuid;
 
-use super::transitions;
+use super::lifecycle;
+use super::transitions::{self, Exclusion};
 use crate::StoreResult;
 use crate::db::sql::{Sql, sql, sql_file};
 
@@ -37,8 +40,33 @@ pub(crate) async fn replace(connection: &mut AsyncPgConnection, ids: &[Uuid]) ->
     if ids.is_empty() {
         return Ok(());
     }
-    let replaced: Vec<Uuid> = sql_file!("replace.sql", ids, counterpart = counterpart()).load(connection).await?;
+    type Row = (Uuid, Uuid, String, bool, Option<String>);
+    let rows: Vec<Row> = sql_file!("replace.sql", ids, counterpart = counterpart()).load(connection).await?;
+    let mut replaced = Vec::new();
+    for (imported, live, tenant, was_excluded, reason) in rows {
+        if was_excluded {
+            exclude(connection, &tenant, SubmissionId(live), reason.as_deref()).await?;
+        }
+        replaced.push(imported);
+    }
     transitions::end_open_work(connection, &replaced, "cancelled", "judge-relay").await
+}
+
+/// Passes an operator's exclusion on to the live submission. Its event follows that of the verdict.
+async fn exclude(
+    connection: &mut AsyncPgConnection,
+    tenant: &str,
+    live: SubmissionId,
+    reason: Option<&str>,
+) -> StoreResult<()> {
+    let found = lifecycle::lock(connection, tenant, &[live]).await?;
+    let Some(row) = found.get(&live) else { return Ok(()) };
+    if operator::set_excluded(&row.lifecycle, row.is_excluded, true).is_err() {
+        return Ok(());
+    }
+    let generation = operator::rejudge(&row.lifecycle, row.newest_heard).0;
+    let exclusion = Exclusion { is_excluded: true, change: "excluded", reason };
+    transitions::set_excluded(connection, &[live.0], &[generation], &exclusion).await
 }
 
 /// Replaces what a verdict couldn't see because the import hadn't committed yet. Call it after that commit.

@@ -1,5 +1,6 @@
--- Excludes the imported counterparts of live submissions that have a verdict, and returns them. Triggers on
--- `submissions` move the counters, the accepts and the scores.
+-- Excludes the imported counterparts of live submissions that have a verdict, and returns each of them with its live
+-- submission and any exclusion that it had before. Triggers on `submissions` move the counters, the accepts and the
+-- scores.
 
 with live as materialized (
     select s.id, s.tenant, s.idempotency_key, {counterpart} as imported_id
@@ -18,7 +19,7 @@ excluded_imports as (
         updated_at = clock_timestamp()
     from live
     where s.id = any(array(select imported_id from live)) and s.id = live.imported_id
-    returning s.id, s.created_at, live.tenant, live.idempotency_key
+    returning s.id, s.created_at, live.id as live_id, live.tenant, live.idempotency_key
 ),
 
 marked as (
@@ -33,4 +34,7 @@ dated as (
     where k.tenant = e.tenant and k.idempotency_key = e.idempotency_key and k.submitted_at is null
 )
 
-select id from excluded_imports
+select e.id, e.live_id, e.tenant, earlier.excluded_at is not null, earlier.exclusion_reason
+from excluded_imports e
+-- The statement's snapshot still shows the row as it was before the update.
+cross join lateral (select excluded_at, exclusion_reason from submissions where id = e.id offset 0) earlier
