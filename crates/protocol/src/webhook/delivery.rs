@@ -206,6 +206,11 @@ impl EndpointHealth {
         random: f64,
     ) -> DeliveryDecision {
         tries.requests += 1;
+        // Only a rate limiter may pause the endpoint. Otherwise one event could pause all the others every hour.
+        let outcome = match outcome {
+            DeliveryOutcome::Answered(status, _) if status != 429 => DeliveryOutcome::Answered(status, None),
+            other => other,
+        };
         self.obey(outcome, now).unwrap_or_else(|| DeliveryDecision::Retry(parked_until(now, random)))
     }
 

@@ -178,6 +178,16 @@ async fn a_parked_delivery_is_retried_hourly_and_its_failures_are_not_the_endpoi
 }
 
 #[actix::test]
+async fn a_parked_delivery_does_not_pause_the_endpoint() {
+    let mut endpoint = Endpoint::with_parked_event().await;
+    endpoint.let_an_hour_pass().await;
+    endpoint.play(&[("", "a1"), ("a1=507", "")]).await;
+    assert_eq!(endpoint.read().await.state.as_str(), "active");
+    super::log_events(&endpoint.database.client, "t", "a2").await;
+    endpoint.play(&[("", "a2")]).await;
+}
+
+#[actix::test]
 async fn parked_deliveries_go_one_at_a_time_and_enabling_retries_them_now() {
     let mut endpoint = Endpoint::with_parked_event().await;
     let park = "update webhook_deliveries set state = 'parked', parked_until = now() where state = 'delivered'";
