@@ -8,6 +8,8 @@ use judge_relay::actors::periodic::Periodic;
 use judge_relay::actors::upkeep::stream_eraser::StreamEraser;
 use judge_relay_protocol::Destination;
 use judge_relay_store::delivery::outbox::{self, Leased};
+use judge_relay_store::events::event_log;
+use judge_relay_store::events::webhooks::endpoints::{self, EndpointChange, Target, WebhookSettings};
 use judge_relay_store::upkeep::erasure::{self, Step, UserInScope};
 use judge_relay_store::upkeep::retention::{Keep, sweep};
 use judge_relay_supervision::Progress;
@@ -116,6 +118,25 @@ async fn events_that_outlive_their_submissions_are_blanked_in_the_same_scope() {
     let users = database.rows("select payload ->> 'user_id' from event_log order by position").await;
     assert_eq!(users, ["", &user, &other, &user]);
     assert!(!erasure::is_stored(&database.pool, in_course).await.unwrap());
+}
+
+#[tokio::test]
+async fn an_event_that_is_only_kept_for_a_webhook_is_blanked() {
+    let database = TestDatabase::fresh().await;
+    let target = Target { tenant: TENANT, name: "hook", by: "test" };
+    endpoints::change(&database.pool, target, &EndpointChange::Create(WebhookSettings::default())).await.unwrap();
+    database.judged(of_user(MARK, "cs1"), "Accepted").await;
+    expire_all(&database).await;
+    let copy = "insert into webhook_deliveries (endpoint_id, position, event_id, aggregate_type, aggregate_id)
+                select e.id, l.position, l.id, l.aggregatetype, l.aggregateid from webhook_endpoints e, event_log l;
+                update webhook_endpoints set position = (select position from event_log_head)";
+    database.execute(copy).await;
+    assert_eq!(event_log::expire_through(&database.pool, i64::MAX).await.unwrap(), 1);
+
+    erase(&database, USER).await;
+    let kept = event_log::at(&database.pool, &[1]).await.unwrap();
+    let payload: Value = serde_json::from_str(kept[0].payload.0.get()).unwrap();
+    assert_eq!(json!([payload["user_id"], payload["verdict"], payload["erased"]]), json!(["", "", true]));
 }
 
 #[actix::test]
