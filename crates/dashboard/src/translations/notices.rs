@@ -245,7 +245,7 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         ],
         ConsumerLag => [
             "Webhook 端点 {} 已落后 {}。",
-            "请查看其投递的最近错误。事件在 `JUDGE_RELAY_KEEP_EVENTS_DAYS` 之后即使未投递也会被删除。",
+            "请查看其投递的最近错误。如果端点已停用，未投递的事件会在 `JUDGE_RELAY_KEEP_EVENTS_DAYS` 之后被删除。",
         ],
         GroupFillsRedis => [
             "消费组 {} 未确认最旧的事件，Redis 已没有空间存放更多事件",

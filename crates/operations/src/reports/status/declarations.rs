@@ -369,8 +369,8 @@ impl NoticeCode {
             ],
             ConsumerLag => [
                 "The webhook endpoint {} is {} behind.",
-                "Check the most recent error in its deliveries. Events are deleted after JUDGE_RELAY_KEEP_EVENTS_DAYS, \
-                 even if they haven't been delivered.",
+                "Check the most recent error in its deliveries. If the endpoint is disabled, its undelivered events \
+                 are deleted after JUDGE_RELAY_KEEP_EVENTS_DAYS.",
             ],
             GroupFillsRedis => [
                 "Redis has no room for more events because the consumer group {} hasn't acknowledged the oldest ones",
