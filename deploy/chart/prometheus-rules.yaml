@@ -541,8 +541,8 @@ groups:
         annotations:
           summary: A webhook receiver keeps rejecting some events
           action: >-
-            The log shows the endpoint and its tenant. Fix the receiver, then run "judge-relay webhooks repeat NAME
-            --tenant TENANT --state parked".
+            The log shows the endpoint and its tenant. Fix the receiver. Parked deliveries are retried about once an
+            hour until they're accepted or you run "judge-relay webhooks discard".
 
       - alert: JudgeRelayResultsFromNowhere
         expr: sum by (disposition) (increase(judge_relay_results_total{disposition=~"future|unknown"}[15m])) > 0

@@ -241,7 +241,7 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         ],
         WebhookParked => [
             "Webhook 端点 {} 拒收了部分事件；已搁置的投递：{}",
-            "修复接收方后，请在 Webhook 页面重发已搁置的投递，或运行 {}。",
+            "这些投递大约每小时重试一次。请修复接收方，或在 Webhook 页面将其放弃。如需立即重发，请运行 {}。",
         ],
         ConsumerLag => [
             "Webhook 端点 {} 已落后 {}。",

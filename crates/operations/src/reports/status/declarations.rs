@@ -365,7 +365,8 @@ impl NoticeCode {
             ],
             WebhookParked => [
                 "Webhook endpoint {} has rejected events; parked deliveries: {}",
-                "Fix the receiver, then resend the parked deliveries on the Webhooks page or run {}.",
+                "They're retried about once an hour. Fix the receiver, or discard them on the Webhooks page. To resend \
+                 them now, run {}.",
             ],
             ConsumerLag => [
                 "The webhook endpoint {} is {} behind.",
