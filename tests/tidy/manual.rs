@@ -164,7 +164,9 @@ fn files_routes_and_variables_in_the_text_exist() {
     for (path, text) in pages().into_iter().chain(readmes()) {
         // A crate's README can also name a file by its path within the crate.
         let is_in_crate = |code: &str| path.starts_with("crates/") && root.join(&path).with_file_name(code).exists();
-        let missing = quoted(&text).filter(|code| !exists(code) && !is_in_crate(code));
+        // The changelog has to name the variables that a release removes.
+        let may_be_gone = |code: &str| path == "CHANGELOG.md" && code.starts_with("JUDGE_RELAY_");
+        let missing = quoted(&text).filter(|code| !exists(code) && !is_in_crate(code) && !may_be_gone(code));
         problems.extend(missing.map(|code| format!("{path}: there is no {code}")));
     }
     assert_none(&problems);
