@@ -52,7 +52,7 @@ class Service(unittest.TestCase):
             with self.assertRaisesRegex(RelayError, f"{field} .*surrogate") as raised:
                 call()
             self.assertTrue(raised.exception.is_refusal)
-        RELAY.upload_problem(self.problem, [("\U0001f600", b"\xed\xa0\xbd")], name="\U0001f600")
+        RELAY.upload_problem(self.problem, [("\U0001f600", b"\xed\xa0\xbd")], name="\U0001f600", keep_bytes=True)
 
 
 class Model(unittest.TestCase):
