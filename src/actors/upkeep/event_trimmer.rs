@@ -45,7 +45,11 @@ impl Periodic for EventTrimmer {
 /// One pass.
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
     let mut memory = engine.streams.memory().await?;
-    let mut progress = if memory == Memory::Unlimited { Progress::Idle } else { Progress::Done };
+    if memory == Memory::Unlimited {
+        METRICS.group_fills_redis.reset();
+        return restore_groups(engine).await.map(|()| Progress::Idle);
+    }
+    let mut progress = Progress::Done;
     // Read first, so that no entry goes that arrives after the groups were checked, or after a failover in this pass.
     let now_ms = engine.streams.now_ms().await?;
     // Trimming must continue while PostgreSQL is down, so this error is returned last.

@@ -21,6 +21,8 @@ use crate::actors::periodic::{Periodic, Schedule};
 pub const NAME: &str = "StreamEraser";
 /// The interval between checks for erased submissions.
 const EVERY: Duration = Duration::from_secs(2);
+/// The interval while there are none. An erasure waits for the next check.
+const EVERY_IDLE: Duration = Duration::from_secs(6);
 /// The most submissions that one scan looks for.
 const SUBMISSIONS_MAX: i32 = 20_000;
 
@@ -39,7 +41,7 @@ impl StreamEraser {
 }
 
 impl Periodic for StreamEraser {
-    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY);
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(EVERY_IDLE);
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
         let Engine { pool, streams, .. } = &*self.engine;
