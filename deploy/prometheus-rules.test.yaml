@@ -320,7 +320,7 @@ tests:
     input_series:
       - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
       - { series: 'judge_relay_controller_problem{problem="link_failing"}', values: '0x20 1x20' }
-      - { series: 'judge_relay_controller_problem{problem="stalled"}', values: '0x20 1x20' }
+      - { series: 'judge_relay_stage_stalled{stage="judge"}', values: '0x20 1x20' }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 35m
@@ -330,17 +330,6 @@ tests:
     interval: 1m
     input_series:
       - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
-      - { series: 'judge_relay_controller_problem{problem="stalled"}', values: '0x20 1x20' }
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 35m
-        exp_samples:
-          - { labels: '{alertname="JudgeRelayJudgingStalled"}', value: 1 }
-  - name: A stall is reported once for each stage
-    interval: 1m
-    input_series:
-      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
-      - { series: 'judge_relay_controller_problem{problem="stalled"}', values: '0x20 1x20' }
       - { series: 'judge_relay_stage_stalled{stage="publish"}', values: '0x20 1x20' }
       - { series: 'judge_relay_stage_stalled{stage="test_data"}', values: '0x20 1x20' }
       - { series: 'judge_relay_stage_stalled{stage="webhook"}', values: '0x20 1x20' }

@@ -323,9 +323,9 @@ fn unknown_word(line: &str) -> Option<&str> {
                 {
                     words.next();
                 }
-                // The script takes --release itself.
-                None if (name, word) != ("scripts/demo", "--release") => return Some(word),
-                _ => {}
+                None if name == "scripts/demo" && matches!(word, "--release" | "--fake-judge") => {}
+                None => return Some(word),
+                Some(_) => {}
             }
         } else if command.has_subcommands() {
             let Some(subcommand) = command.find_subcommand(word) else { return Some(word) };

@@ -45,14 +45,17 @@ use std::path::Path;
 /// The directories of the product's code.
 const PRODUCT: &str = "src crates";
 
+/// Grading is a layer above the store, so it has its own SQL.
+const GRADING_STORE: &str = "crates/grading-operations/src/store/";
+
 /// What may be named only in some places: the name, the places, what for.
 const ONLY_IN: &[(&str, &[&str], &str)] = &[
     (
         "diesel::",
-        &["crates/store/src/", "crates/schema/src/", "crates/lab/src/sql/"],
+        &["crates/store/src/", "crates/schema/src/", GRADING_STORE, "crates/lab/src/sql/"],
         "SQL is spoken in the store only",
     ),
-    ("diesel_async::", &["crates/store/src/", "crates/lab/src/sql/"], "SQL is spoken in the store only"),
+    ("diesel_async::", &["crates/store/src/", GRADING_STORE, "crates/lab/src/sql/"], "SQL is spoken in the store only"),
     // The oracle must not use the store that it judges.
     (
         "tokio_postgres::",
@@ -72,7 +75,7 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
         "Redis is spoken in the streams only",
     ),
     ("bb8_redis::", &["crates/stream/src/"], "Redis is spoken in the streams only"),
-    // The self-test, the health checks, the demo, the bench and the drills are clients of this service.
+    // The self-test, the health checks, `up`, the demo, the bench and the drills are clients of this service.
     (
         "trusted_client(",
         &[
@@ -80,6 +83,7 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
             "crates/controller/",
             "crates/operations/src/delivery/self_test.rs",
             "crates/commands/src/health.rs",
+            "crates/commands/src/up/disposable.rs",
             "crates/stack/src/probe.rs",
             "crates/operations/src/common/api_client.rs",
         ],

@@ -284,13 +284,12 @@ groups:
           action: >-
             The status shows the failing step and its error. Once you've fixed it, judging resumes automatically.
 
-      # Other alerts explain a stall before the result. Replicas of 0.8.0 report one without its stage.
+      # Other alerts explain a stall before the result.
       - alert: JudgeRelayJudgingStalled
         expr: >-
           max by (stage) (judge_relay_stage_stalled{stage=~"store|log"}) == 1
           or (max by (stage) (judge_relay_stage_stalled{stage="webhook"}) == 1 unless on () max(judge_relay_awaits_copy_decision) > 0)
-          or ((max by (stage) (judge_relay_stage_stalled{stage!~"store|log|webhook"}) == 1
-              or max(judge_relay_controller_problem{problem="stalled"}) == 1 unless on () judge_relay_stage_stalled)
+          or (max by (stage) (judge_relay_stage_stalled{stage!~"store|log|webhook"}) == 1
             unless on () max(judge_relay_controller_problem{problem=~"no_judger|callbacks_blocked|link_failing|language_missing"}) == 1
             unless on () max(judge_relay_breaker_open) == 1)
         for: 1m

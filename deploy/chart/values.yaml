@@ -2,15 +2,12 @@
 # If your chart depends on this one, you can use `enabled` as the dependency's condition.
 
 # Build this image from the Dockerfile and push it to your registry.
-image: judge-relay:0.12.0
+image: judge-relay:0.13.0
 imagePullPolicy: IfNotPresent
 # The names of the Secrets to pull images with.
 imagePullSecrets: []
 
 replicas: 2
-
-# Give the probes their own port, so that they get a timely response even when the service is overloaded.
-separateProbePort: true
 
 # The service's non-secret variables, such as HENG_BASE_URL. BASE_URL points to the chart's Service unless you set it
 # here.
@@ -174,7 +171,7 @@ judger:
 # same machine type for all of these nodes, or a time limit will mean something different on each one.
 sandbox:
   # Build this image from deploy/go-judge.
-  image: judge-relay-sandbox:0.12.0
+  image: judge-relay-sandbox:0.13.0
   # An existing namespace that allows privileged pods. Defaults to the release's namespace.
   namespace: ""
   replicas: 2

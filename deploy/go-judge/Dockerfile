@@ -9,7 +9,7 @@ RUN apt-get update \
 # Without this, Go compiles its standard library again for each submission.
 RUN GODEBUG=installgoroot=all CGO_ENABLED=0 go install std && go clean -cache
 
-# Any of: csharp kotlin pascal php ruby
+# Any of: kotlin pascal php ruby. For csharp, first add .NET here, as docs/reference/languages.md describes.
 ARG LANGUAGES=""
 COPY --chmod=755 add-languages /opt/add-languages
 RUN /opt/add-languages "$LANGUAGES" && rm -rf /var/lib/apt/lists/*

@@ -12,7 +12,6 @@ mount:
   - { type: bind, readonly: true, source: /etc/java-25-openjdk, target: /etc/java-25-openjdk }
   # For images that add Pascal, C#, Ruby or Haskell.
   - { type: bind, readonly: true, source: /etc/fpc.cfg, target: /etc/fpc.cfg }
-  - { type: bind, readonly: true, source: /etc/mono, target: /etc/mono }
   - { type: bind, readonly: true, source: /var/lib/gems, target: /var/lib/gems }
   - { type: bind, readonly: true, source: /var/lib/ghc, target: /var/lib/ghc }
   # For programs that draw.

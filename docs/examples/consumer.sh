@@ -2,9 +2,9 @@
 # so sums over the table stay correct. Source this file in bash, with DATABASE_URL, REDIS_URL, RELAY and TOKEN set.
 
 STREAM='{judge-relay}:events'
-# redis-cli takes no URL of a socket, which is what `judge-relay up` has.
+# `judge-relay up` gives Redis a socket. redis-py accepts its URL, but redis-cli needs the decoded path.
 case $REDIS_URL in
-  redis+unix://*) SERVER=(-s "$JUDGE_RELAY_DATA/redis/redis.sock") ;;
+  unix://*) SOCKET=${REDIS_URL#unix://}; SERVER=(-s "$(printf %b "${SOCKET//%/\\x}")") ;;
   *) SERVER=(-u "$REDIS_URL") ;;
 esac
 redis() { redis-cli "${SERVER[@]}" --no-auth-warning -2 --json "$@"; }

@@ -21,13 +21,14 @@ CREATE TABLE accepted_submissions (
     is_imported boolean NOT NULL DEFAULT false,
     CONSTRAINT accepted_submissions_pkey PRIMARY KEY (tenant, problem_id, user_id, submitted_at, submission_id)
 );
+CREATE INDEX accepted_submissions_by_contest ON accepted_submissions USING btree (tenant, contest_id, user_id, problem_id) WHERE contest_id IS NOT NULL;
+CREATE INDEX accepted_submissions_by_course ON accepted_submissions USING btree (tenant, course_id, user_id, problem_id) WHERE course_id IS NOT NULL;
 
 CREATE TABLE actor_orders (
     id uuid NOT NULL,
     instance_id uuid NOT NULL,
     actor text COLLATE "C" NOT NULL,
     what text COLLATE "C" NOT NULL,
-    ordered_by text COLLATE "C" NOT NULL,
     ordered_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     obeyed_at timestamp with time zone,
     CONSTRAINT actor_orders_pkey PRIMARY KEY (id),
@@ -68,6 +69,19 @@ CREATE TABLE archive_switch (
     CONSTRAINT archive_switch_is_on_check CHECK (is_on)
 );
 
+CREATE TABLE chosen_submissions (
+    tenant text COLLATE "C" NOT NULL,
+    course_id text COLLATE "C" NOT NULL,
+    contest_id text COLLATE "C" NOT NULL,
+    problem_id text COLLATE "C" NOT NULL,
+    user_id text COLLATE "C" NOT NULL,
+    submission_id uuid,
+    submitted_at timestamp with time zone NOT NULL,
+    chosen_at timestamp with time zone NOT NULL,
+    is_withheld boolean NOT NULL,
+    CONSTRAINT chosen_submissions_pkey PRIMARY KEY (tenant, course_id, contest_id, problem_id, user_id)
+);
+
 CREATE TABLE consumer_groups (
     stream text COLLATE "C" NOT NULL,
     name bytea NOT NULL,
@@ -81,6 +95,7 @@ CREATE TABLE controller_reports (
     error text COLLATE "C",
     roster jsonb,
     evidence jsonb,
+    languages jsonb,
     CONSTRAINT controller_reports_pkey PRIMARY KEY (only_row),
     CONSTRAINT controller_reports_only_row_check CHECK (only_row)
 ) WITH (fillfactor=25);
@@ -91,7 +106,7 @@ CREATE TABLE controller_state (
     state text COLLATE "C" NOT NULL DEFAULT 'available'::text,
     model jsonb NOT NULL DEFAULT '{}'::jsonb,
     started_until timestamp with time zone,
-    features text[] COLLATE "C",
+    is_judger boolean,
     CONSTRAINT controller_state_pkey PRIMARY KEY (only_row),
     CONSTRAINT controller_state_only_row_check CHECK (only_row)
 ) WITH (fillfactor=25);
@@ -106,8 +121,11 @@ CREATE TABLE counted_scores (
     course_id text COLLATE "C",
     score numeric NOT NULL,
     max_score numeric NOT NULL,
+    group_scores jsonb,
     CONSTRAINT counted_scores_pkey PRIMARY KEY (tenant, problem_id, user_id, submission_id)
 );
+CREATE INDEX counted_scores_by_contest ON counted_scores USING btree (tenant, contest_id, user_id, problem_id) INCLUDE (score, max_score, submission_id, submitted_at) WHERE contest_id IS NOT NULL;
+CREATE INDEX counted_scores_by_course ON counted_scores USING btree (tenant, course_id, user_id, problem_id) INCLUDE (score, max_score, submission_id, submitted_at) WHERE course_id IS NOT NULL;
 
 CREATE TABLE counter_moves (
     id uuid NOT NULL,
@@ -188,6 +206,19 @@ CREATE TABLE deployment_marks (
     role text COLLATE "C",
     seen_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     CONSTRAINT deployment_marks_pkey PRIMARY KEY (mark)
+);
+
+CREATE TABLE disqualifications (
+    id uuid NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    user_id text COLLATE "C" NOT NULL,
+    contest_id text COLLATE "C" NOT NULL,
+    course_id text COLLATE "C" NOT NULL,
+    reason text COLLATE "C",
+    created_by text COLLATE "C" NOT NULL,
+    created_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    CONSTRAINT disqualifications_pkey PRIMARY KEY (id),
+    CONSTRAINT disqualifications_tenant_user_id_contest_id_course_id_key UNIQUE (tenant, user_id, contest_id, course_id)
 );
 
 CREATE TABLE enqueue_bindings (
@@ -335,12 +366,31 @@ CREATE TABLE first_accepts (
     CONSTRAINT first_accepts_scope_kind_check CHECK (scope_kind = ANY (ARRAY['all'::text, 'contest'::text, 'course'::text]))
 ) WITH (fillfactor=70);
 
-CREATE TABLE graded_submissions (
-    submission_id uuid NOT NULL,
-    graded_at timestamp with time zone NOT NULL,
-    CONSTRAINT graded_submissions_pkey PRIMARY KEY (submission_id),
-    CONSTRAINT graded_submissions_submission_id_fkey FOREIGN KEY (submission_id) REFERENCES submissions(id) ON DELETE CASCADE
+CREATE TABLE grading_confirmations (
+    version_id uuid NOT NULL,
+    course_id text COLLATE "C" NOT NULL,
+    contest_id text COLLATE "C" NOT NULL,
+    condition jsonb NOT NULL,
+    CONSTRAINT grading_confirmations_pkey PRIMARY KEY (version_id, course_id, contest_id, condition),
+    CONSTRAINT grading_confirmations_version_id_fkey FOREIGN KEY (version_id) REFERENCES problem_versions(id) ON DELETE CASCADE
 );
+
+CREATE TABLE hand_ins (
+    tenant text COLLATE "C" NOT NULL,
+    course_id text COLLATE "C" NOT NULL,
+    contest_id text COLLATE "C" NOT NULL,
+    problem_id text COLLATE "C" NOT NULL,
+    user_id text COLLATE "C" NOT NULL,
+    submission_id uuid,
+    graded_at timestamp with time zone NOT NULL,
+    details text COLLATE "C",
+    written_grades bigint[] NOT NULL DEFAULT '{}'::bigint[],
+    earlier_scores jsonb NOT NULL DEFAULT '[]'::jsonb,
+    cleared_version uuid,
+    CONSTRAINT hand_ins_pkey PRIMARY KEY (tenant, course_id, contest_id, problem_id, user_id),
+    CONSTRAINT hand_ins_submission_id_fkey FOREIGN KEY (submission_id) REFERENCES submissions(id) ON DELETE CASCADE
+);
+CREATE INDEX hand_ins_by_submission ON hand_ins USING btree (submission_id, graded_at);
 
 CREATE TABLE import_runs (
     id uuid NOT NULL,
@@ -386,7 +436,6 @@ CREATE TABLE instances (
     heartbeat_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     troubles jsonb NOT NULL DEFAULT '[]'::jsonb,
     awaits_decision boolean NOT NULL DEFAULT false,
-    features text[] COLLATE "C" NOT NULL DEFAULT '{icpc,jobs,testlib,named_files,scores}'::text[],
     requires_fsync boolean NOT NULL DEFAULT false,
     CONSTRAINT instances_pkey PRIMARY KEY (instance_id)
 ) WITH (fillfactor=50);
@@ -417,7 +466,6 @@ CREATE TABLE judge_attempts (
     judge_id uuid NOT NULL,
     submission_id uuid NOT NULL,
     generation integer NOT NULL,
-    purpose text COLLATE "C" NOT NULL DEFAULT 'live'::text,
     event_id uuid,
     stream_id text COLLATE "C",
     instance_id uuid,
@@ -445,12 +493,11 @@ CREATE TABLE judge_attempts (
     CONSTRAINT judge_attempts_submission_id_fkey FOREIGN KEY (submission_id) REFERENCES submissions(id) ON DELETE CASCADE,
     CONSTRAINT judge_attempts_closed_why CHECK ((state = 'closed'::text) = (close_reason IS NOT NULL)),
     CONSTRAINT judge_attempts_finished_when CHECK ((finished_at IS NULL) = (state = ANY (ARRAY['sending'::text, 'accepted'::text, 'ambiguous'::text]))),
-    CONSTRAINT judge_attempts_purpose_check CHECK (purpose = ANY (ARRAY['live'::text, 'shadow'::text])),
     CONSTRAINT judge_attempts_state_check CHECK (state = ANY (ARRAY['sending'::text, 'accepted'::text, 'ambiguous'::text, 'finished'::text, 'closed'::text]))
 ) WITH (autovacuum_vacuum_scale_factor=0.02, autovacuum_vacuum_threshold=1000, autovacuum_vacuum_cost_limit=2000, fillfactor=42);
 CREATE INDEX judge_attempts_by_submission ON judge_attempts USING btree (submission_id, started_at);
 CREATE INDEX judge_attempts_by_time ON judge_attempts USING brin (started_at, finished_at) WITH (autosummarize='on', pages_per_range='128');
-CREATE UNIQUE INDEX judge_attempts_one_live ON judge_attempts USING btree (submission_id, purpose) WHERE finished_at IS NULL;
+CREATE UNIQUE INDEX judge_attempts_one_live ON judge_attempts USING btree (submission_id) WHERE finished_at IS NULL;
 
 CREATE TABLE judge_requests (
     submission_id uuid NOT NULL,
@@ -562,7 +609,6 @@ CREATE TABLE outbox_events (
     cause text COLLATE "C" NOT NULL,
     fair_tag bigint NOT NULL DEFAULT 0,
     payload jsonb NOT NULL DEFAULT '{}'::jsonb,
-    headers jsonb NOT NULL DEFAULT '{}'::jsonb,
     occurred_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     available_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     claimed_by uuid,
@@ -658,6 +704,18 @@ CREATE TABLE problem_files (
     CONSTRAINT problem_files_tenant_sha256_key UNIQUE (tenant, sha256)
 );
 
+CREATE TABLE problem_scales (
+    tenant text COLLATE "C" NOT NULL,
+    problem_id text COLLATE "C" NOT NULL,
+    max_score numeric NOT NULL,
+    group_names jsonb,
+    group_points numeric[],
+    adds_best_groups boolean NOT NULL,
+    have_groups_changed boolean NOT NULL DEFAULT false,
+    goes_by_groups boolean NOT NULL GENERATED ALWAYS AS (COALESCE(cardinality(group_points), 0) > 1 AND (adds_best_groups OR have_groups_changed)) STORED,
+    CONSTRAINT problem_scales_pkey PRIMARY KEY (tenant, problem_id)
+);
+
 CREATE TABLE problem_stats (
     tenant text COLLATE "C" NOT NULL,
     problem_id text COLLATE "C" NOT NULL,
@@ -687,7 +745,7 @@ CREATE TABLE problem_versions (
     source_room integer NOT NULL,
     created_by text COLLATE "C" NOT NULL,
     created_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
-    details jsonb,
+    details jsonb NOT NULL DEFAULT '{}'::jsonb,
     is_scored boolean NOT NULL GENERATED ALWAYS AS (definition ? 'groups'::text) STORED,
     languages jsonb GENERATED ALWAYS AS (definition -> 'languages'::text) STORED,
     CONSTRAINT problem_versions_pkey PRIMARY KEY (id),
@@ -733,6 +791,7 @@ CREATE TABLE rejudge_batches (
     is_shadow boolean NOT NULL DEFAULT false,
     repeat integer NOT NULL DEFAULT 1,
     patch_parts text[] COLLATE "C",
+    item_counts jsonb,
     CONSTRAINT rejudge_batches_pkey PRIMARY KEY (id),
     CONSTRAINT rejudge_batches_idempotency UNIQUE (tenant, idempotency_key),
     CONSTRAINT rejudge_batches_lane_fkey FOREIGN KEY (lane) REFERENCES lanes(name),
@@ -799,9 +858,7 @@ CREATE TABLE results (
     disposition text COLLATE "C" NOT NULL,
     reason text COLLATE "C",
     body bytea NOT NULL,
-    body_hash bytea NOT NULL,
     report jsonb,
-    report_sanitised boolean NOT NULL DEFAULT false,
     via text COLLATE "C" NOT NULL,
     received_at timestamp with time zone NOT NULL,
     applied_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
@@ -909,7 +966,6 @@ CREATE TABLE submissions (
     id uuid NOT NULL,
     tenant text COLLATE "C" NOT NULL,
     idempotency_key text COLLATE "C" NOT NULL,
-    body_hash bytea NOT NULL,
     external_id text COLLATE "C",
     user_id text COLLATE "C" NOT NULL,
     problem_id text COLLATE "C" NOT NULL,
@@ -940,11 +996,11 @@ CREATE TABLE submissions (
     score numeric,
     max_score numeric,
     group_scores jsonb,
+    is_disqualified boolean NOT NULL DEFAULT false,
     CONSTRAINT submissions_pkey PRIMARY KEY (id),
     CONSTRAINT submissions_idempotency UNIQUE (tenant, idempotency_key),
     CONSTRAINT submissions_lane_fkey FOREIGN KEY (lane) REFERENCES lanes(name),
     CONSTRAINT submissions_attempts_used_check CHECK (attempts_used >= 0),
-    CONSTRAINT submissions_body_hash_check CHECK (octet_length(body_hash) = 32),
     CONSTRAINT submissions_counted_is_standing CHECK (NOT counted_verdict IS DISTINCT FROM verdict),
     CONSTRAINT submissions_generation_check CHECK (generation >= 1),
     CONSTRAINT submissions_generations CHECK (generation <= last_generation),
@@ -956,6 +1012,7 @@ CREATE TABLE submissions (
     CONSTRAINT submissions_verdict_whole CHECK (num_nonnulls(verdict_generation, verdict, judged_at) = ANY (ARRAY[0, 3]))
 ) WITH (autovacuum_vacuum_cost_limit=2000, fillfactor=42);
 CREATE INDEX submissions_by_contest ON submissions USING btree (tenant, contest_id, id DESC) WHERE contest_id IS NOT NULL;
+CREATE INDEX submissions_by_contest_user ON submissions USING btree (tenant, contest_id, user_id) WHERE contest_id IS NOT NULL;
 CREATE INDEX submissions_by_course ON submissions USING btree (tenant, course_id, user_id) WHERE course_id IS NOT NULL;
 CREATE INDEX submissions_by_course_newest ON submissions USING btree (tenant, course_id, id DESC) WHERE course_id IS NOT NULL;
 CREATE INDEX submissions_by_external_id ON submissions USING btree (tenant, external_id) WHERE external_id IS NOT NULL;

@@ -5,6 +5,7 @@ use std::ffi::OsStr;
 use std::fs;
 use std::io::Write;
 use std::os::unix::ffi::OsStrExt;
+use std::time::SystemTime;
 
 use judge_relay_judging::problem::{Definition, Details, FileHash, UploadOptions};
 use judge_relay_package::{Bounds, Destination, Error, Input, Package, read, write_zip};
@@ -73,7 +74,7 @@ pub fn downloaded(package: &Package) -> Vec<u8> {
     let files: BTreeMap<_, _> = package.files.iter().map(|file| (file.hash, content(package, file.hash))).collect();
     let data = file_with(&files[&package.definition.data]);
     let mut zip = Vec::new();
-    write_zip(&package.definition, &package.details, data, &files, &mut zip).expect("a zip");
+    write_zip(&package.definition, &package.details, data, &files, SystemTime::now(), &mut zip).expect("a zip");
     zip
 }
 

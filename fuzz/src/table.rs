@@ -11,7 +11,8 @@ pub fn table(data: &[u8]) {
     sheet(data);
     untrimmed(data);
     let (time_zone, status_codes) = ("Europe/Berlin".parse().ok(), Some(StatusCodes::Leverage));
-    let options = TableOptions { time_zone, status_codes, ..TableOptions::default() };
+    // Without a named encoding, the first invalid byte would end the reading.
+    let options = TableOptions { time_zone, status_codes, encoding: "utf-8".parse().ok(), ..TableOptions::default() };
     let Ok(mut reader) = Reader::new(data, COLUMNS, &options) else { return };
     let mut rows: Vec<Row> = reader.by_ref().flatten().collect();
     assert!(rows.is_sorted_by_key(|row| row.line));

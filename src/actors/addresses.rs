@@ -1,6 +1,6 @@
 //! The address book for messages without an answer. Actors send these in circles, so the addresses are filled in after the start.
 
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use actix::{Actor, Addr, Context, Handler, Message, Recipient};
 
@@ -33,12 +33,18 @@ pub struct Addresses {
     pub dispatcher_status: Subscribers<DispatcherStatus>,
 }
 
-/// The recipient of a message.
-pub struct Address<M: Message<Result = ()> + Send>(OnceLock<Recipient<M>>);
+/// The recipient of a message. Connecting an address also connects its clones.
+pub struct Address<M: Message<Result = ()> + Send>(Arc<OnceLock<Recipient<M>>>);
 
 impl<M: Message<Result = ()> + Send> Default for Address<M> {
     fn default() -> Self {
-        Address(OnceLock::new())
+        Address(Arc::default())
+    }
+}
+
+impl<M: Message<Result = ()> + Send> Clone for Address<M> {
+    fn clone(&self) -> Self {
+        Address(Arc::clone(&self.0))
     }
 }
 

@@ -33,8 +33,8 @@ use self::errors::ActorErrors;
 pub use self::messages::*;
 use self::recovery::loss_detector::Evidence;
 
-/// What every actor of a process shares: configuration, adapters, addresses, and the little state that must outlive an actor or
-/// that the HTTP server and the shutdown read.
+/// What the actors of a process share: configuration, adapters, addresses, and the little state that must outlive an
+/// actor or that the HTTP server and the shutdown read. Each of the five core actors gets only its `Resources` from it.
 pub struct Engine {
     pub config: Arc<Config>,
     /// Connections of the engine; the HTTP server has its own, so that neither starves the other.
@@ -47,16 +47,16 @@ pub struct Engine {
     /// ask an actor that may hang.
     pub dispatching: AtomicUsize,
     /// What this process remembers in case PostgreSQL loses data. It must survive restarts and full mailboxes.
-    pub evidence: Evidence,
+    pub evidence: Arc<Evidence>,
     /// Why it refuses submissions or cannot use Redis. The HTTP server must report that while actors are down.
     pub health: Arc<Health>,
     /// Why the actors of the journey have last failed.
-    errors: ActorErrors,
+    errors: Arc<ActorErrors>,
     /// The OutboxPoller's latest [`Backlog`], for the HTTP server.
     pub has_backlog: Arc<AtomicBool>,
     /// The database may be a copy, so no job and no webhook is sent. Start-up sets and clears it, because an actor
     /// must know it before its first pass.
-    pub may_be_copy: AtomicBool,
+    pub may_be_copy: Arc<AtomicBool>,
     /// The EventLogWriter tells the open waits of the HTTP server that events were logged.
     pub logged: Arc<Notify>,
 }
@@ -71,11 +71,11 @@ impl Engine {
             instance,
             addresses: Addresses::default(),
             dispatching: AtomicUsize::new(0),
-            evidence: Evidence::default(),
+            evidence: Arc::new(Evidence::default()),
             health: Arc::new(Health::default()),
-            errors: ActorErrors::default(),
+            errors: Arc::new(ActorErrors::default()),
             has_backlog: Arc::new(AtomicBool::new(false)),
-            may_be_copy: AtomicBool::new(false),
+            may_be_copy: Arc::new(AtomicBool::new(false)),
             logged: Arc::new(Notify::new()),
         }
     }

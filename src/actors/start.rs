@@ -12,7 +12,7 @@ use super::Engine;
 use super::delivery::callback_verifier::{self, CallbackVerifier};
 use super::delivery::controller_monitor::ControllerMonitor;
 use super::delivery::judge_dispatcher::{self, JudgeDispatcher};
-use super::delivery::outbox_poller::OutboxPoller;
+use super::delivery::outbox_poller::{self, OutboxPoller};
 use super::delivery::result_applier::{self, ResultApplier};
 use super::delivery::stream_publisher::{self, StreamPublisher};
 use super::events::event_log_writer::EventLogWriter;
@@ -29,7 +29,7 @@ use super::operator::verification_runner::VerificationRunner;
 use super::periodic::{self, Periodic, PeriodicActor};
 use super::recovery::heartbeat::Heartbeat;
 use super::recovery::loss_detector::LossDetector;
-use super::recovery::pel_reaper::PelReaper;
+use super::recovery::pel_reaper::{self, PelReaper};
 use super::recovery::reconciler::Reconciler;
 use super::upkeep::archive_writer::ArchiveWriter;
 use super::upkeep::counter_keeper::CounterKeeper;
@@ -66,24 +66,29 @@ pub(crate) fn all(
     let controller = move || Controller::new(Arc::clone(&config), Arc::clone(&tls)).following(route.clone());
 
     let reconciler = starter.periodic(&relay, Reconciler::new)?;
-    let publisher = starter.actor(&relay, stream_publisher::supervised()?, |_, engine| StreamPublisher::new(engine))?;
+    let publisher = starter.actor(&relay, stream_publisher::supervised()?, |_, engine| {
+        StreamPublisher::new(Arc::new(stream_publisher::Resources::of(&engine)))
+    })?;
     let dispatcher = starter.actor(&dispatch, judge_dispatcher::supervised(engine.config.pace.poll)?, {
         let controller = controller.clone();
         move |handle, engine| JudgeDispatcher::new(handle, engine, controller())
     })?;
-    let poller = starter.periodic(&relay, move |engine| OutboxPoller::new(engine, publisher.clone()))?;
+    let poller = starter
+        .periodic(&relay, move |engine| OutboxPoller::new(outbox_poller::Resources::of(&engine), publisher.clone()))?;
     let monitor = starter.periodic(&dispatch, move |engine| ControllerMonitor::starting(engine, controller()))?;
-    let applier = starter.actor(&results, result_applier::supervised()?, ResultApplier::new)?;
+    let applier = starter.actor(&results, result_applier::supervised()?, |handle, engine| {
+        ResultApplier::new(handle, result_applier::Resources::of(&engine))
+    })?;
     let verifier = starter.actor(&results, callback_verifier::supervised()?, {
         let applier = applier.clone();
-        move |handle, engine| CallbackVerifier::new(handle, engine, applier)
+        move |handle, engine| CallbackVerifier::new(handle, callback_verifier::Resources::of(&engine), applier)
     })?;
     let pulse = thread("pulse");
     pulse.spawn(heartbeat_pool.clone().maintain());
     starter.periodic(&pulse, move |engine| Heartbeat::new(engine.instance, heartbeat_pool.clone()))?;
     let reaper = starter.periodic(&relay, {
         let dispatcher = dispatcher.clone();
-        move |engine| PelReaper::new(engine, dispatcher.clone(), applier.clone())
+        move |engine| PelReaper::new(pel_reaper::Resources::of(&engine), dispatcher.clone(), applier.clone())
     })?;
     let event_log = starter.periodic(&relay, EventLogWriter::new)?;
     starter.periodic(&relay, LossDetector::new)?;

@@ -77,7 +77,7 @@ impl App {
         let open_files = OpenFiles::raise(&config.access);
         let options = api_options(&engine, pools.edge.clone(), &registry, open_files)?;
         let api = web::Data::new(Api::new(options, &intake_thread)?);
-        actix_rt::task::spawn_blocking(judge_relay_operations::grading::remove_abandoned);
+        actix_rt::task::spawn_blocking(judge_relay_grading_operations::remove_abandoned);
         let connections = Connections::new(&config.access, open_files);
         Ok(App { config, engine, registry, pools, listener, verifier, api, connections, watchdog: Arc::new(watchdog) })
     }
@@ -150,7 +150,7 @@ impl App {
     }
 
     fn server(&self, api: web::Data<Api>) -> anyhow::Result<actix_web::dev::Server> {
-        let check = web::Data::new(CallbackCheck::new(Arc::clone(&self.config), self.verifier.clone()));
+        let check = web::Data::new(CallbackCheck::new(&self.config, self.verifier.clone()));
         let panels = web::Data::new(judge_relay_dashboard::Panels::default());
         let for_connections = api.clone();
         let watchdog = Arc::downgrade(&self.watchdog);
@@ -204,6 +204,7 @@ fn api_options(
         registry: registry.clone(),
         admin_token_hashes: config.admin_token_hashes.clone(),
         admin_tenant: config.admin_tenant.clone(),
+        in_flight_cap: config.pace.in_flight.cap,
         wake: Arc::new(move || woken.addresses.poller.wake()),
         has_backlog: Arc::clone(&engine.has_backlog),
         health: Arc::clone(&engine.health),

@@ -8,7 +8,7 @@ Start an installation:      judge-relay up --data DIR
 Check its status:           JUDGE_RELAY_DATA=DIR judge-relay status";
 
 /// Each heading with its commands, the everyday ones first.
-const GROUPS: [(&str, &[&str]); 9] = [
+const GROUPS: [(&str, &[&str]); 10] = [
     ("Start", &["up", "demo"]),
     (
         "Everyday",
@@ -17,6 +17,7 @@ const GROUPS: [(&str, &[&str]); 9] = [
             "problems",
             "submissions",
             "results",
+            "gradings",
             "sources",
             "run",
             "rejudge",
@@ -26,7 +27,8 @@ const GROUPS: [(&str, &[&str]); 9] = [
         ],
     ),
     ("Back up", &["backup", "restore"]),
-    ("Control judging", &["cancel", "exclude", "include", "erase", "lanes", "cutover"]),
+    ("Control judging", &["cancel", "exclude", "include", "lanes", "cutover"]),
+    ("Manage users", &["disqualify", "reinstate", "disqualifications", "erase"]),
     ("Inspect", &["statistics", "audit", "instances", "outbox", "streams", "readers"]),
     ("Repair", &["dead-letters", "redrive", "quarantine", "events", "actors", "data-loss", "database", "archive"]),
     ("Run the parts yourself", &["serve", "judger", "migrate", "check", "health"]),

@@ -7,6 +7,11 @@ def references: [.. | ."$ref"? // empty | split("/")[-1]];
 | (.paths | {
     ($problem): (.[$problem] | {put}),
     "/v1/admin/submissions/{id}:rejudge",
+    "/v1/admin/submissions/{id}:exclude",
+    "/v1/admin/submissions/{id}:include",
+    "/v1/admin/users:disqualify",
+    "/v1/admin/users:reinstate",
+    "/v1/admin/disqualifications",
     "/v1/admin/rejudge-batches": (."/v1/admin/rejudge-batches" | {post})
   }) as $for_operators
 | (.webhooks | with_entries(select($all[.key + "Data"]) | .value = {"$ref": "#/components/schemas/\(.key)Data"})) as $payloads

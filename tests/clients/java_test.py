@@ -200,7 +200,9 @@ class Site(Installation):
         self.assertEqual(self.post(judged(1, "accepted", 99)), 204)
         self.assertEqual(self.outcome(1), "judged wrong_answer 50 6")
 
-        parked = {"external_id": "1", "standing_verdict": "wrong_answer", "standing_score": 12.5}
-        later = json.loads(judged(1, "accepted", 100, at=datetime.now(UTC) + timedelta(hours=1)))
-        self.assertEqual(self.post(json.dumps(later | {"type": "SubmissionParked", "data": parked})), 204)
-        self.assertEqual(self.outcome(1), "parked wrong_answer 12.5 7")
+        # Without a submission to look up, as after an erasure, the site stores what the event contains.
+        solution = self.unsubmitted_solution()
+        parked = {"external_id": str(solution), "standing_verdict": "wrong_answer", "standing_score": 12.5}
+        event = json.loads(judged(solution, "accepted", 4)) | {"type": "SubmissionParked", "data": parked}
+        self.assertEqual(self.post(json.dumps(event)), 204)
+        self.assertEqual(self.outcome(solution), "parked wrong_answer 12.5 1")

@@ -12,7 +12,9 @@ import {
   verifyWebhook,
   WebhookVerificationError,
 } from "judge-relay";
+import pg from "pg";
 import { Webhook } from "standardwebhooks";
+import ts from "typescript";
 
 const relay = new Relay(process.env.RELAY ?? "", process.env.TOKEN ?? "");
 const body = JSON.parse(readFileSync("../../docs/examples/submission.json", "utf8"));
@@ -28,7 +30,10 @@ test("an unprocessed event comes again", { timeout: 120_000 }, async ({ signal }
       break;
     }
   }
-  assert.match(await (await fetch(process.env.RELAY + (await relay.liveUrl(id)).url)).text(), /"accepted"/);
+  const withSlash = new Relay(`${process.env.RELAY}/`, process.env.TOKEN ?? "");
+  for (const url of [process.env.RELAY + (await relay.liveUrl(id)).url, await withSlash.fullLiveUrl(id)]) {
+    assert.match(await (await fetch(url)).text(), /"accepted"/);
+  }
 });
 
 test("a refusal, a bad argument and an abort are not repeated", { timeout: 50_000 }, async () => {
@@ -106,6 +111,27 @@ test("the README's handler refuses a bad webhook with 400", async () => {
       assert.equal(await status({ ...signed, [name]: value }), 400, `${name}: ${value}`);
     }
   }
+});
+
+test("the README's handler keeps the newest of concurrent verdicts", async (context) => {
+  const readme = readFileSync("../../clients/typescript/README.md", "utf8");
+  const code = ts.transpile(readme.match(/## Store verdicts.*?```ts\n(.*?)```/s)?.[1] ?? "", { target: 99 });
+  const applyOnce = new Function("relay", `${code} return applyOnce`)(relay);
+  const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, options: "-c search_path=typescript_readme" });
+  context.after(() => pool.end());
+  await pool.query(`create schema typescript_readme;
+    create table solutions (id text, state text, verdict text, score real, excluded boolean, marker text);
+    insert into solutions values ('7')`);
+  const events = [9, 8, 7, 6, 5, 4, 3, 2, 1].map((sequence) => ({
+    type: "SubmissionJudged",
+    aggregate_type: "submission",
+    aggregate_id: "s",
+    sequence,
+    timestamp: `2030-01-31T12:00:0${sequence}Z`,
+    data: { external_id: "7", verdict: "accepted", score: sequence, excluded: false },
+  }));
+  await Promise.all([...events, { data: {} }].map((event) => applyOnce(pool, event)));
+  assert.deepEqual((await pool.query("select state, score from solutions")).rows, [{ state: "judged", score: 9 }]);
 });
 
 test("a signature is that of the manual", () => {

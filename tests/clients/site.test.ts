@@ -49,6 +49,19 @@ test("verdicts are awaited and appear in the results", async () => {
   assert.deepEqual(rows, ["ann 1", "bob 1"]);
 });
 
+test("a disqualification covers a later submission", async () => {
+  const name = "typescript-jury";
+  await relay.uploadProblem(name, [["14", "42"]]);
+  await assert.rejects(relay.disqualify(name, { contest_id: undefined }), /contest_id/);
+  assert.equal((await relay.disqualify(name, { contest_id: "7", reason: "tester" })).existed, false);
+  assert.ok((await relay.disqualifications()).some((one) => one.user_id === name && one.contest_id === "7"));
+  const { id } = await relay.submit(name, { ...program, problem_id: name, user_id: name, scope: { contest: "7" } });
+  assert.ok((await relay.waitForVerdict(id)).disqualified);
+  await assert.rejects(relay.include(id), /disqualified/);
+  assert.equal((await relay.reinstate(name, { contest_id: "7" })).submissions, 1);
+  assert.deepEqual([(await relay.exclude(id)).excluded, (await relay.include(id)).excluded], [true, false]);
+});
+
 test("a rejudge starts once per key", { timeout: 120_000 }, async ({ signal }) => {
   const problem_id = "typescript-edited";
   await relay.uploadProblem(problem_id, [["14", "41"]]);

@@ -46,6 +46,18 @@ class Site(unittest.TestCase):
         rows = RELAY.results(problem_id="python-graded", limit=1)
         self.assertEqual([(row["user_id"], row["solved"]) for row in rows], [("ann", 1), ("bob", 1)])
 
+    def test_disqualification(self) -> None:
+        RELAY.upload_problem("python-jury", [("14", "42")])
+        self.assertRaisesRegex(TypeError, "contest_id", RELAY.disqualify, "python-jury", contest_id=None)
+        self.assertFalse(RELAY.disqualify("python-jury", contest_id=7, reason="tester")["existed"])
+        self.assertIn(("python-jury", "7"), [(one["user_id"], one["contest_id"]) for one in RELAY.disqualifications()])
+        body = PROGRAM | {"problem_id": "python-jury", "user_id": "python-jury", "scope": {"contest": "7"}}
+        made = RELAY.submit("python-jury", body)["id"]
+        self.assertTrue(RELAY.wait_for_verdict(made)["disqualified"])
+        self.assertRaisesRegex(RelayError, "disqualified", RELAY.include, made)
+        self.assertEqual(RELAY.reinstate("python-jury", contest_id=7)["submissions"], 1)
+        self.assertEqual([RELAY.exclude(made)["excluded"], RELAY.include(made)["excluded"]], [True, False])
+
     def test_rejudges(self) -> None:
         problem = "python-edited"
         RELAY.upload_problem(problem, [("14", "41")])

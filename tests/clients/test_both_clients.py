@@ -7,14 +7,25 @@ import socket
 import unittest
 from collections.abc import AsyncIterator, Iterator
 from contextlib import suppress
+from datetime import datetime, timedelta, timezone
 from itertools import count
 from typing import Any
 from unittest.mock import AsyncMock, Mock, patch
+from uuid import UUID
 
 import httpx
 from judge_relay import AsyncRelay, Relay, RelayError
 
 PROGRAM = {"language": "python", "source": "print(1)"}
+NOON = "2030-01-31T12:00:00+00:00"
+PARKED = {
+    "type": "SubmissionParked",
+    "aggregate_type": "submission",
+    "aggregate_id": "1",
+    "sequence": 2,
+    "timestamp": NOON,
+    "data": {},
+}
 # The arguments of each method, and the answers that it needs.
 CALLS: dict[str, tuple[dict[str, Any], list[Any]]] = {
     "submit": ({"key": "k", "submission": PROGRAM}, [{"id": "1"}]),
@@ -40,7 +51,14 @@ CALLS: dict[str, tuple[dict[str, Any], list[Any]]] = {
     "cancel": ({"submission_id": "1"}, [{"id": "1"}]),
     "rejudge": ({"key": "k", "submission_id": "1", "reason": "appeal", "priority": "high"}, [{"generation": 2}]),
     "rejudge_batch": ({"key": "k", "selection": {"outdated": True}, "reason": "r", "priority": "low"}, [{"id": "1"}]),
+    "exclude": ({"submission_id": "1", "reason": "copied"}, [{"excluded": True}]),
+    "include": ({"submission_id": "1"}, [{"excluded": False}]),
+    "disqualify": ({"user_id": "ann", "contest_id": "c", "reason": "jury", "dry_run": True}, [{"submissions": 1}]),
+    "reinstate": ({"user_id": "ann", "course_id": "c"}, [{"submissions": 1}]),
+    "disqualifications": ({}, [{"items": [{"id": "2"}], "next": "2"}, {"items": [{"id": "1"}]}]),
     "results": ({"user_id": "ann"}, [{"items": [], "next": "n"}, {"items": [{"solved": 1}]}]),
+    "full_live_url": ({"submission_id": "1"}, [{"url": "/live"}]),
+    "update_for": ({"event": PARKED, "marker": None}, [{"id": "1", "state": "parked", "updated_at": NOON}]),
     "live_url": ({"submission_id": "1"}, [{"url": "/"}]),
     "details": ({"event": {"aggregate_id": "1", "data": {"generation": 2}}}, [{"cases": []}]),
     "events": (
@@ -143,6 +161,58 @@ class Both(unittest.IsolatedAsyncioTestCase):
                 with self.assertRaisesRegex(TypeError, f"the filter {name} must not be None"):
                     await first_result(relay, method, **arguments)
             self.assertEqual(await first_result(relay, "submissions", outdated=False, after=None), "first")
+
+    async def test_ids_and_times_are_sent_as_text(self) -> None:
+        def calls(one: object, time: object) -> dict[str, dict[str, Any]]:
+            scope = {"contest": one, "course": one}
+            body = {"problem_id": one, "user_id": one, "external_id": one, "scope": scope, "submitted_at": time}
+            named = {"key", "submission_id", "run_id", "problem_id", "external_id"}
+            plain = {method: dict.fromkeys(named & arguments.keys(), one) for method, (arguments, _) in CALLS.items()}
+            return plain | {
+                "submit": {"key": one, "submission": body},
+                "submit_many": {"submissions": [(one, body)]},
+                "run": {"program": {"problem_id": one, "user_id": one}},
+                "submissions": {"user_id": one, "external_id": [one, one], "from_": time},
+                "results": {"contest_id": one, "to": time},
+                "rejudge_batch": {"key": one, "selection": {"ids": [one], "scope": scope, "from": time}},
+            }
+
+        async def requests(method: str, replaced: dict[str, Any]) -> list[object]:
+            arguments, answers = CALLS[method]
+            handler = answer_with(self.relays[0], answers)
+            await first_result(self.relays[0], method, **arguments | replaced)
+            return [(call.args[0].url, call.args[0].headers, call.args[0].content) for call in handler.call_args_list]
+
+        time = datetime(2030, 1, 31, 20, tzinfo=timezone(timedelta(hours=8)))
+        for one in 0, 2**70, UUID(int=7):
+            texts = calls(str(one), NOON)
+            for method, arguments in calls(one, time).items():
+                self.assertEqual(await requests(method, arguments), await requests(method, texts[method]), method)
+
+    async def test_other_values_do_not_become_ids_or_times(self) -> None:
+        naive = datetime.fromisoformat("2030-01-31T12:00")
+        for relay in self.relays:
+            handler = answer_with(relay, [{"id": "1"}])
+            for wrong in None, True, 1.0:
+                with self.assertRaisesRegex(TypeError, "the key must be a string, an integer or a UUID"):
+                    await first_result(relay, "submit", key=wrong, submission=PROGRAM)
+                with self.assertRaisesRegex(TypeError, "the ID must be"):
+                    await first_result(relay, "submission", submission_id=wrong)
+            with self.assertRaisesRegex(ValueError, "submitted_at must have a time zone"):
+                await first_result(relay, "submit", key="k", submission={"submitted_at": naive})
+            with self.assertRaisesRegex(ValueError, "to must have a time zone"):
+                await first_result(relay, "results", to=naive)
+            program = {"user_id": True, "time_limit_ms": 5, "options": {"user_id": 1}}
+            await first_result(relay, "start_run", program=program)
+            self.assertEqual(
+                handler.call_args.args[0].content, b'{"user_id":true,"time_limit_ms":5,"options":{"user_id":1}}'
+            )
+
+    async def test_a_full_live_url_keeps_the_prefix(self) -> None:
+        for url in "http://127.0.0.1/relay", "http://127.0.0.1/relay/":
+            relay = Relay(url, "token")
+            answer_with(relay, [{"url": "/v1/live?ticket=t"}])
+            self.assertEqual(relay.full_live_url("1"), "http://127.0.0.1/relay/v1/live?ticket=t")
 
     async def test_an_item_beyond_the_batch_limit_fails_alone(self) -> None:
         for relay in self.relays:

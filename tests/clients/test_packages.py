@@ -9,9 +9,10 @@ import tempfile
 import threading
 import time
 import unittest
+import uuid
 from collections.abc import Callable
 from contextlib import closing, suppress
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime, timedelta, timezone
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
@@ -93,44 +94,34 @@ class Examples(unittest.TestCase):
                     RELAY.cancel(found["id"])
             return has("cancelled")()
 
-        self.assertLess(len((ROOT / source).read_text().splitlines()), 65)
+        self.assertLess(len((ROOT / source).read_text().splitlines()), 45)
         # Between the commit and the request.
         self.kill_when(solving("sum", "accepted"), lambda: self.proxy.refused >= 2)
         self.proxy.is_down = False
         self.kill_when(command, lambda: value("select verdict from solutions") and value("select cursor from feed"))
-        # As if it had died before it stored the cursor. The second verdict comes after the repeat of the first.
-        database.execute("update feed set cursor = ''")
         self.kill_when(solving("sum", "accepted"), lambda: value("select count(verdict) from solutions") == 2)
-        # As if newer verdicts had come first: events with unknown ids are late, and change nothing.
-        database.execute("delete from applied")
-        database.execute("update solutions set sequence = sequence + 1")
+        rows = database.execute("select id, verdict from solutions").fetchall()
+        self.assertEqual([row[1] for row in rows], ["accepted"] * 2)
+        submitted = RELAY.http.get("/v1/submissions", params={"external_id": [row[0] for row in rows]})
+        self.assertEqual(len(submitted.json()["items"]), 2)
+        # The stored marker is what keeps a repeated event from being applied again.
+        database.execute("update solutions set verdict = 'untouched'")
         database.execute("update feed set cursor = ''")
         self.kill_when(solving("sum", "accepted"), lambda: value("select count(verdict) from solutions") == 3)
-        rows = database.execute("select id, verdict, judgings from solutions").fetchall()
-        self.assertEqual([row[1:] for row in rows], [("accepted", 1)] * 3)
-        submitted = RELAY.http.get("/v1/submissions", params={"external_id": [row[0] for row in rows]})
-        self.assertEqual(len(submitted.json()["items"]), 3)
-        # As if the events were from before a data loss: their sequence is higher, but their time is earlier. The
-        # verdicts are then looked up, and the events are not applied.
-        database.execute("delete from applied")
-        later = "at + 1" if isinstance(database, sqlite3.Connection) else "at + interval '1 second'"
-        database.execute(f"update solutions set sequence = 1, at = {later}, verdict = null")
-        database.execute("update feed set cursor = ''")
-        self.kill_when(solving("sum", "accepted"), lambda: value("select count(verdict) from solutions") == 4)
-        self.assertEqual(database.execute("select verdict, judgings from solutions").fetchall(), [("accepted", 1)] * 4)
+        self.assertEqual(value("select count(*) from solutions where verdict = 'untouched'"), 2)
         # An exclusion keeps the verdict. A refusal stops neither this run nor the next ones.
-        newest = RELAY.find(value("select id from solutions order by sequence desc"))["id"]
-        RELAY.http.post("/v1/admin/submissions:exclude", json={"selection": {"ids": [newest]}}).raise_for_status()
+        first = RELAY.find(rows[0][0])["id"]
+        RELAY.http.post("/v1/admin/submissions:exclude", json={"selection": {"ids": [first]}}).raise_for_status()
         self.kill_when(solving("unknown", "accepted"), has("refused"))
         self.kill_when(solving("sum", "never"), cancel_the_waiting_one)
         self.kill_when(solving("sum", "system_error"), has("parked"))
-        excluded = database.execute("select state, verdict, judgings from solutions where excluded").fetchall()
-        self.assertEqual(excluded, [("judged", "accepted", 1)])
-        others = "select state, verdict, judgings, message from solutions where state <> 'judged' order by state"
+        excluded = database.execute("select state, verdict from solutions where excluded").fetchall()
+        self.assertEqual(excluded, [("judged", "accepted")])
+        others = "select state, verdict, refusal from solutions where state <> 'judged' order by state"
         cancelled, parked, refused = database.execute(others).fetchall()
-        self.assertEqual(cancelled, ("cancelled", None, 0, None))
-        self.assertEqual(parked[:3], ("parked", None, 0))
-        self.assertIn("problem_id", refused[3])
+        self.assertEqual(cancelled, ("cancelled", None, None))
+        self.assertEqual(parked, ("parked", None, None))
+        self.assertIn("problem_id", refused[2])
 
     def test_python(self) -> None:
         with closing(sqlite3.connect(f"{self.directory}/judge.db", isolation_level=None, timeout=120)) as database:
@@ -153,7 +144,20 @@ class Package(unittest.TestCase):
         event = next(event for event in RELAY.events(cursors[-1], cursors.append) if event["aggregate_id"] == made)
         self.assertIn(event, RELAY.http.get("/v1/events", params={"after": cursors[-1]}).json()["items"])
         self.assertEqual(RELAY.details(event)["cases"], RELAY.submission(made, wait=30)["cases"])
-        self.assertIn('"accepted"', httpx.get(os.environ["RELAY"] + RELAY.live_url(made)["url"], timeout=60).text)
+        for url in os.environ["RELAY"] + RELAY.live_url(made)["url"], RELAY.full_live_url(made):
+            self.assertIn('"accepted"', httpx.get(url, timeout=60).text)
+
+    def test_ids_and_times_need_not_be_text(self) -> None:
+        key, at = uuid.uuid4(), datetime.now(timezone(timedelta(hours=8))) - timedelta(minutes=1)
+        RELAY.upload_problem(4711, [("1", "1")])
+        program = {"language": "python", "source": "# verdict: accepted"}
+        body = {"problem_id": 4711, "user_id": 42, "external_id": key, "scope": {"contest": 7}, "submitted_at": at}
+        made = uuid.UUID(RELAY.submit(key, program | body)["id"])
+        [judged] = RELAY.wait_for_verdicts([made], timeout=120)
+        self.assertEqual((judged["user_id"], judged["external_id"]), ("42", str(key)))
+        self.assertEqual(RELAY.find(key)["id"], str(made))
+        self.assertEqual(len(list(RELAY.submissions(contest_id=7, from_=at - timedelta(hours=1)))), 1)
+        self.assertEqual(list(RELAY.submissions(contest_id=7, to=at - timedelta(hours=1))), [])
 
     def test_a_refusal_is_not_repeated(self) -> None:
         with self.assertRaises(RelayError) as raised:

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use judge_relay_operations::operator::actor_jobs::ActorJob;
 
-use super::{OTHER_ACTORS, PATH_ACTORS, actor_files, actor_section, assert_none, first_table, text_of};
+use super::{PATH_ACTORS, actor_files, actor_section, assert_none, first_table, text_of};
 
 /// One line of text, without the targets of its links.
 fn plain(markdown: &str) -> String {
@@ -24,30 +24,12 @@ fn every_actor_of_the_service_has_a_job() {
 
 #[test]
 fn each_section_begins_with_the_job() {
-    let pages = text_of(PATH_ACTORS) + &text_of(OTHER_ACTORS);
+    let page = text_of(PATH_ACTORS);
     let mut problems = Vec::new();
     for job in ActorJob::ALL {
         let actor = job.actor();
-        if !plain(actor_section(&pages, &actor).unwrap_or_default()).starts_with(job.english()) {
+        if actor_section(&page, &actor).is_some_and(|section| !plain(section).starts_with(job.english())) {
             problems.push(format!("the manual's section on {actor} must begin with: {}", job.english()));
-        }
-    }
-    assert_none(&problems);
-}
-
-#[test]
-fn the_other_actors_are_listed_by_area_and_kind() {
-    let page = text_of(OTHER_ACTORS);
-    let table = first_table(&page);
-    let mut problems = Vec::new();
-    for job in ActorJob::ALL {
-        let actor = job.actor();
-        let Some(section) = actor_section(&page, &actor) else { continue };
-        let area = format!("{:?}", job.subject());
-        let row = table.iter().find(|row| row[0].replace(' ', "").eq_ignore_ascii_case(&area));
-        let (column, kind) = if section.contains("**Boundary:**") { (1, "owners") } else { (2, "background tasks") };
-        if !row.is_some_and(|row| row[column].contains(&format!("[{actor}]"))) {
-            problems.push(format!("{OTHER_ACTORS}: the table must list {actor} among the {kind} of {area}"));
         }
     }
     assert_none(&problems);

@@ -7,7 +7,7 @@ use judge_relay_base::kill_point::KillPoint;
 use judge_relay_lab::drill::DRILLS;
 
 use super::pages::quoted;
-use super::{ActorFile, OTHER_ACTORS, PATH_ACTORS, actor_files, actor_section, assert_none, first_table, text_of};
+use super::{ActorFile, PATH_ACTORS, actor_files, actor_section, assert_none, first_table, text_of};
 
 /// What the header of an actor without a boundary says. Its section in the manual has no such line.
 const NONE: &str = "none; repeating its work is harmless.";
@@ -18,7 +18,7 @@ fn line_after<'a>(start: &str, text: &'a str) -> Option<&'a str> {
 }
 
 /// The boundary in the actor's header, if it owns one.
-fn boundary_of(actor: &ActorFile) -> Option<&str> {
+pub fn boundary_of(actor: &ActorFile) -> Option<&str> {
     line_after("//! Boundary: ", &actor.text).filter(|boundary| *boundary != NONE)
 }
 
@@ -82,28 +82,6 @@ fn the_opening_table_names_real_drills_and_kill_points() {
             if !KillPoint::ALL.iter().any(|known| known.names().0 == point) {
                 problems.push(format!("{PATH_ACTORS}: there's no kill point called {point:?}"));
             }
-        }
-    }
-    assert_none(&problems);
-}
-
-#[test]
-fn the_other_actors_match_their_headers() {
-    let page = text_of(OTHER_ACTORS);
-    let background_tasks = page.split("\n## ").find(|part| part.starts_with("Background tasks\n")).expect("the part");
-    let mut problems = Vec::new();
-    for actor in &actor_files() {
-        let path = &actor.path;
-        let Some(section) = actor_section(&page, actor.name()) else { continue };
-        let in_header = boundary_of(actor);
-        let in_manual = line_after("* **Boundary:** ", section);
-        if in_header.map(str::to_lowercase) != in_manual.map(str::to_lowercase) {
-            problems.push(format!("{path} has the boundary {in_header:?}, but {OTHER_ACTORS} has {in_manual:?}"));
-        }
-        // The judger's actors have their own part of the page, whatever their kind.
-        let is_background_task = in_header.is_none() && !path.starts_with("crates/judger/");
-        if actor_section(background_tasks, actor.name()).is_some() != is_background_task {
-            problems.push(format!("{OTHER_ACTORS}: the section on {} is under the wrong heading", actor.name()));
         }
     }
     assert_none(&problems);

@@ -25,6 +25,16 @@ fn the_supervisor_and_the_decisions_are_independent() {
     }
 }
 
+/// Someone who reads the relay or its operations never meets the grading.
+#[test]
+fn only_frontends_and_tools_depend_on_grading() {
+    let dependents = our_crates(&["--workspace", "--all-features", "--invert=judge-relay-grading"]);
+    assert!(dependents.contains("api"), "{dependents:?}");
+    let allowed = ["grading", "grading-operations", "api", "dashboard", "cli", "commands", "installation-drill"];
+    let others = Vec::from_iter(dependents.iter().filter(|name| !allowed.contains(&name.as_str())));
+    assert!(others.is_empty(), "{others:?} must not depend on grading");
+}
+
 #[test]
 fn the_image_has_the_installation_drill_but_not_the_lab() {
     let linked = our_crates(&["--edges=normal", "--no-default-features", "--package=judge-relay"]);

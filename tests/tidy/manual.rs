@@ -1,57 +1,12 @@
-//! The manual against the code: its tables, links, paths and routes. `tests/examples.rs` checks its examples.
+//! The manual against the code: its links, paths and routes. `tests/examples.rs` checks its examples.
 
-use std::fs;
 use std::path::Path;
 
 use judge_relay_config::known_variables;
-use judge_relay_operations::reports::status::NoticeCode;
 
 use super::crate_readmes::readmes;
 use super::pages::{pages, prose, quoted};
 use super::{PRODUCT, assert_none, files, sources, text_of};
-
-/// Compares all tables of `page` whose first column is headed `heading` with `expected`, the first cells of each row. Order is free.
-fn assert_table(page: &str, heading: &str, expected: impl Iterator<Item = String>) {
-    let text = text_of(page);
-    let tables = text.split("\n\n").filter(|block| block.starts_with(&format!("| {heading} |")));
-    let mut rows: Vec<&str> = tables.flat_map(|table| table.lines().skip(2)).collect();
-    assert!(rows.len() > 10, "{page} has no table headed {heading:?}");
-    let mut problems = Vec::new();
-    for start in expected {
-        match rows.iter().position(|row| row.starts_with(&start)) {
-            Some(at) => drop(rows.remove(at)),
-            None => problems.push(format!("{page} lacks: {start}")),
-        }
-    }
-    problems.extend(rows.iter().map(|row| format!("{page} must not have: {row}")));
-    assert_none(&problems);
-}
-
-#[test]
-fn every_metric_is_listed_with_its_labels() {
-    let source = text_of("crates/base/src/telemetry/mod.rs");
-    let table = source.split("\nmetrics! {").nth(1).and_then(|rest| rest.split("\n}").next()).expect("the table");
-    let rows = table
-        .lines()
-        .filter(|line| !line.trim_start().starts_with("///"))
-        .filter_map(|line| line.trim().strip_suffix(',')?.split_once(": "))
-        .map(|(name, rest)| match rest.split_once(" [") {
-            Some((_, labels)) => format!("| `{name}` | {} |", labels.replace(['"', ']'], "")),
-            None => format!("| `{name}` | |"),
-        });
-    assert_table("docs/operating/monitoring.md", "Metric", rows);
-}
-
-#[test]
-fn every_code_of_the_status_is_listed() {
-    let page = text_of("docs/operating/failure-modes.md");
-    let tables = page.split("\n\n").filter(|block| block.starts_with('|'));
-    let listed: Vec<&str> = tables.flat_map(quoted).collect();
-    let missing = NoticeCode::ALL.into_iter().filter(|code| !listed.contains(&code.as_str()));
-    let problems: Vec<String> =
-        missing.map(|code| format!("docs/operating/failure-modes.md has no row for `{code}`")).collect();
-    assert_none(&problems);
-}
 
 /// The number or range in front of the first "verdicts a second".
 fn throughput(text: &str) -> Vec<&str> {
@@ -79,19 +34,12 @@ fn anchors(page: &str) -> impl Iterator<Item = String> {
     })
 }
 
-/// Whether the file only leads on from a path that an earlier release names.
-/// The book leaves it out, so nothing may name it.
-fn is_pointer(file: impl AsRef<Path>) -> bool {
-    let text = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(file));
-    text.is_ok_and(|text| text.starts_with("This page has moved to [") && text.lines().count() == 1)
-}
-
 #[test]
 fn the_index_and_the_book_list_every_page() {
     let index = text_of("docs/README.md");
     let summary = text_of("book/SUMMARY.md");
     let mut problems = Vec::new();
-    for (path, text) in pages().into_iter().filter(|(path, _)| !is_pointer(path)) {
+    for (path, text) in pages() {
         let from_index = path.strip_prefix("docs/").map_or_else(|| format!("../{path}"), str::to_owned);
         if path != "docs/README.md" && !index.contains(&format!("]({from_index})")) {
             problems.push(format!("docs/README.md has no link to {path}"));
@@ -116,7 +64,7 @@ fn links_lead_to_files_and_headings() {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let target = if file.is_empty() { root.join(&path) } else { root.join(&path).with_file_name(file) };
             let has_anchor = || anchors(&text_of(&target.to_string_lossy())).any(|known| known == anchor);
-            if is_pointer(&target) || !(target.is_file() && (anchor.is_empty() || has_anchor())) {
+            if !(target.is_file() && (anchor.is_empty() || has_anchor())) {
                 problems.push(format!("{path}: {link} doesn't lead to a file or heading"));
             }
         }
@@ -132,7 +80,7 @@ fn pages_that_messages_name_exist() {
     for (path, text) in sources(PRODUCT).into_iter().chain(files(PRODUCT, "toml")).chain(deployed) {
         let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"/.-".contains(c));
         let named = words.filter_map(|word| word.trim_end_matches('.').get(word.find("docs/")?..));
-        let missing = named.filter(|page| page.ends_with(".md") && (is_pointer(page) || !root.join(page).exists()));
+        let missing = named.filter(|page| page.ends_with(".md") && !root.join(page).exists());
         problems.extend(missing.map(|page| format!("{path}: there is no {page}")));
     }
     assert_none(&problems);

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{PRODUCT, assert_none, code, files, sources, text_of};
+use super::{GRADING_STORE, PRODUCT, assert_none, code, files, sources, text_of};
 
 /// Whether this is the source file of a function, view or trigger. All other SQL files are statements of a module.
 pub fn defines_an_object(path: &str) -> bool {
@@ -110,7 +110,7 @@ fn every_sql_file_is_in_the_store_and_is_used() {
     let mut problems = Vec::new();
     for (path, _) in statements() {
         // The oracle must not use the store that it checks.
-        if !["crates/store/src/", "crates/lab/src/sql/", "crates/lab/src/drill/oracle/"]
+        if !["crates/store/src/", GRADING_STORE, "crates/lab/src/sql/", "crates/lab/src/drill/oracle/"]
             .iter()
             .any(|place| path.starts_with(place))
         {

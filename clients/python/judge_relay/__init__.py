@@ -7,11 +7,15 @@ from ._errors import RelayError
 from ._events import payload_of, sign_webhook, verify_webhook
 from ._problem_zip import ProblemFiles
 from ._relay import Relay
+from ._updates import RowUpdate
 from .schema import (
     AcceptedSubmission,
     CancelAnswer,
+    Disqualification,
+    DisqualificationAnswer,
     Event,
     EventPage,
+    ExclusionAnswer,
     Language,
     LiveUrl,
     Priority,
@@ -38,8 +42,11 @@ __all__ = [
     "AcceptedSubmission",
     "AsyncRelay",
     "CancelAnswer",
+    "Disqualification",
+    "DisqualificationAnswer",
     "Event",
     "EventPage",
+    "ExclusionAnswer",
     "Language",
     "LiveUrl",
     "Priority",
@@ -51,6 +58,7 @@ __all__ = [
     "RelayError",
     "ResultRow",
     "ResultTable",
+    "RowUpdate",
     "Run",
     "RunBody",
     "RunState",

@@ -10,16 +10,21 @@ from typing import Any, Self, cast
 
 import httpx
 
-from . import _calls, _many
+from . import _calls, _many, _updates
+from ._arguments import Filter, Id
 from ._calls import Call, Result
 from ._errors import RelayError
 from ._many import KeyedSubmission, Progress
 from ._problem_zip import ProblemFiles, problem_zip
 from ._transport import CONNECT_SECONDS, RETRY_SECONDS, TIMEOUT_SECONDS, Request, Retries, answer_in, client_options
+from ._updates import RowUpdate
 from .schema import (
     AcceptedSubmission,
     CancelAnswer,
+    Disqualification,
+    DisqualificationAnswer,
     Event,
+    ExclusionAnswer,
     Language,
     LiveUrl,
     Priority,
@@ -70,7 +75,7 @@ class AsyncRelay:
         """Closes the connections. Cancel the tasks that use this client first."""
         await self.http.aclose()
 
-    async def submit(self, key: str, submission: SourceSubmissionBody | SubmissionBody) -> AcceptedSubmission:
+    async def submit(self, key: Id, submission: SourceSubmissionBody | SubmissionBody) -> AcceptedSubmission:
         """Submits once per `key`, however often it is called. Derive the key from a row that you have committed."""
         return await self._perform(_calls.submit(key, submission))
 
@@ -90,11 +95,11 @@ class AsyncRelay:
         """Returns a started run once it has finished or failed."""
         return await self._perform(_calls.wait_for_run(run))
 
-    async def cancel_run(self, run_id: str) -> Run:
+    async def cancel_run(self, run_id: Id) -> Run:
         """Stops a run, unless it has ended."""
         return await self._perform(_calls.cancel_run(run_id))
 
-    async def problem(self, problem_id: str, *, after: int | None = None) -> PublicProblem:
+    async def problem(self, problem_id: Id, *, after: int | None = None) -> PublicProblem:
         """A problem's limits, languages and ten public cases. For more cases, pass its `next` as `after`."""
         return await self._perform(_calls.problem(problem_id, after))
 
@@ -102,23 +107,21 @@ class AsyncRelay:
         """The languages that work now. It is empty if the judge does not tell."""
         return await self._perform(_calls.languages())
 
-    async def upload_problem(
-        self, problem_id: str, files: ProblemFiles, **options: str | int | bool
-    ) -> UploadedProblem:
+    async def upload_problem(self, problem_id: Id, files: ProblemFiles, **options: str | int | bool) -> UploadedProblem:
         """Uploads a folder, a zip, texts by file name, or pairs of input and output, named from 1. Needs an operator."""
         archive = await asyncio.to_thread(problem_zip, files)
         return await self._perform(_calls.upload_problem(problem_id, archive, options))
 
-    async def submission(self, submission_id: str, *, wait: int = 0, version: str | None = None) -> SubmissionAnswer:
+    async def submission(self, submission_id: Id, *, wait: int = 0, version: str | None = None) -> SubmissionAnswer:
         """Reads a submission; with `wait`, as soon as it changes or no longer has `version`."""
         return await self._perform(_calls.submission(submission_id, wait, version))
 
-    async def wait_for_verdict(self, submission_id: str, *, timeout: float = math.inf) -> SubmissionAnswer:
+    async def wait_for_verdict(self, submission_id: Id, *, timeout: float = math.inf) -> SubmissionAnswer:
         """Returns the submission once it is judged, parked or cancelled. Raises TimeoutError after `timeout` s."""
         return await self._perform(_calls.wait_for_verdict(submission_id, timeout))
 
     async def wait_for_verdicts(
-        self, submission_ids: Iterable[str], *, timeout: float = math.inf, on_progress: Progress | None = None
+        self, submission_ids: Iterable[Id], *, timeout: float = math.inf, on_progress: Progress | None = None
     ) -> list[SubmissionSummary]:
         """Returns the submissions in the given order, once each is judged, parked or cancelled.
 
@@ -126,7 +129,7 @@ class AsyncRelay:
         """
         return await self._perform(_many.wait_for_verdicts(submission_ids, timeout, on_progress))
 
-    async def submissions(self, **filters: str | int | list[str]) -> AsyncGenerator[SubmissionSummary, None]:
+    async def submissions(self, **filters: Filter) -> AsyncGenerator[SubmissionSummary, None]:
         """Yields the submissions that match the filters of GET /v1/submissions, newest first. `from` is `from_`."""
         while True:
             page = await self._perform(_many.submissions_page(filters))
@@ -136,27 +139,51 @@ class AsyncRelay:
                 return
             filters["after"] = after
 
-    async def find(self, external_id: str) -> SubmissionSummary | None:
+    async def find(self, external_id: Id) -> SubmissionSummary | None:
         """The newest submission with this id of yours."""
         return await self._perform(_calls.find(external_id))
 
-    async def cancel(self, submission_id: str) -> CancelAnswer:
+    async def cancel(self, submission_id: Id) -> CancelAnswer:
         """Withdraws a submission, but never a rejudge. The status is 409 if it has a verdict or is cancelled."""
         return await self._perform(_calls.cancel(submission_id))
 
     async def rejudge(
-        self, key: str, submission_id: str, *, reason: str | None = None, priority: Priority | None = None
+        self, key: Id, submission_id: Id, *, reason: str | None = None, priority: Priority | None = None
     ) -> RejudgeAnswer:
         """Starts a rejudge with the problem's current version, once per `key`. Needs an operator."""
         return await self._perform(_calls.rejudge(key, submission_id, reason, priority))
 
     async def rejudge_batch(
-        self, key: str, selection: SelectionBody, *, reason: str | None = None, priority: Priority | None = None
+        self, key: Id, selection: SelectionBody, *, reason: str | None = None, priority: Priority | None = None
     ) -> RejudgeBatch:
         """Starts a rejudge of all matching submissions, once per `key`. Needs an operator."""
         return await self._perform(_calls.rejudge_batch(key, selection, reason, priority))
 
-    async def results(self, **filters: str | int) -> AsyncGenerator[ResultRow, None]:
+    async def exclude(self, submission_id: Id, *, reason: str | None = None) -> ExclusionAnswer:
+        """Stops counting a submission. The status is 409 if it's already excluded. Needs an operator."""
+        return await self._perform(_calls.exclude(submission_id, reason))
+
+    async def include(self, submission_id: Id) -> ExclusionAnswer:
+        """Undoes `exclude`. The status is 409 if it isn't excluded or its user is disqualified. Needs an operator."""
+        return await self._perform(_calls.include(submission_id))
+
+    async def disqualify(
+        self, user_id: Id, *, reason: str | None = None, dry_run: bool = False, **scope: Id
+    ) -> DisqualificationAnswer:
+        """Excludes a user's past and future submissions, everywhere or in one `contest_id` or `course_id`."""
+        return await self._perform(_calls.change_disqualification("disqualify", user_id, scope, reason, dry_run))
+
+    async def reinstate(
+        self, user_id: Id, *, reason: str | None = None, dry_run: bool = False, **scope: Id
+    ) -> DisqualificationAnswer:
+        """Lifts the disqualification with the same `contest_id` or `course_id`. The status is 404 without one."""
+        return await self._perform(_calls.change_disqualification("reinstate", user_id, scope, reason, dry_run))
+
+    async def disqualifications(self) -> list[Disqualification]:
+        """The disqualifications, newest first."""
+        return await self._perform(_calls.disqualifications())
+
+    async def results(self, **filters: Filter) -> AsyncGenerator[ResultRow, None]:
         """Yields each user's results. Filters: contest_id, course_id, problem_id, user_id, to, trust_submitted_at."""
         while True:
             page = await self._perform(_calls.results_page(filters))
@@ -166,8 +193,12 @@ class AsyncRelay:
                 return
             filters["after"] = after
 
-    async def live_url(self, submission_id: str) -> LiveUrl:
-        """A signed path under which a browser can follow the submission."""
+    async def full_live_url(self, submission_id: Id) -> str:
+        """A signed URL at which a browser can follow the submission for ten minutes."""
+        return await self._perform(_calls.full_live_url(str(self.http.base_url), submission_id))
+
+    async def live_url(self, submission_id: Id) -> LiveUrl:
+        """The path of `full_live_url` as `url`, and its expiry. For browsers that use another address."""
         return await self._perform(_calls.live_url(submission_id))
 
     async def details(self, event: Event) -> VerdictDetails:
@@ -197,6 +228,14 @@ class AsyncRelay:
                 saving = save(after)
                 if inspect.isawaitable(saving):
                     await saving
+
+    async def update_for(self, event: Event, marker: str | None) -> RowUpdate | None:
+        """What to store in your row of the event's submission, or None if the event doesn't change it.
+
+        `marker` comes from the row's last update, and it's None at first. Keep the row locked from reading the marker
+        until you've stored the update. Events can arrive in any order and any number of times.
+        """
+        return await self._perform(_updates.update_for(event, marker))
 
     async def _perform(self, call: Call[Result]) -> Result:
         try:

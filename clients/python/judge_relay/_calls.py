@@ -10,14 +10,19 @@ from collections.abc import Generator, Mapping
 from typing import Any, TypeVar, cast
 from urllib.parse import quote
 
+from ._arguments import Filter, Id, id_text
 from ._errors import refuse_half_characters
 from ._filters import require_values
 from ._transport import Request
 from .schema import (
     AcceptedSubmission,
     CancelAnswer,
+    Disqualification,
+    DisqualificationAnswer,
+    DisqualificationList,
     Event,
     EventPage,
+    ExclusionAnswer,
     Language,
     LanguageList,
     LiveUrl,
@@ -48,8 +53,8 @@ _WAIT_SECONDS = 10
 _UPLOAD_SECONDS = 600
 
 
-def submit(key: str, body: SourceSubmissionBody | SubmissionBody) -> Call[AcceptedSubmission]:
-    return _single(Request("POST", "/v1/submissions", json=body, headers={"Idempotency-Key": key}))
+def submit(key: Id, body: SourceSubmissionBody | SubmissionBody) -> Call[AcceptedSubmission]:
+    return _single(Request("POST", "/v1/submissions", json=body, headers=_keyed(key)))
 
 
 def run(program: RunBody) -> Call[Run]:
@@ -67,11 +72,11 @@ def wait_for_run(current: Run) -> Call[Run]:
     return current
 
 
-def cancel_run(run_id: str) -> Call[Run]:
+def cancel_run(run_id: Id) -> Call[Run]:
     return _single(Request("POST", f"/v1/runs/{_segment(run_id)}:cancel"))
 
 
-def problem(problem_id: str, after: int | None) -> Call[PublicProblem]:
+def problem(problem_id: Id, after: int | None) -> Call[PublicProblem]:
     return _single(Request("GET", f"/v1/problems/{_segment(problem_id)}", {"after": after}))
 
 
@@ -80,16 +85,16 @@ def languages() -> Call[list[Language]]:
     return page["items"]
 
 
-def upload_problem(problem_id: str, archive: bytes, options: Mapping[str, object]) -> Call[UploadedProblem]:
+def upload_problem(problem_id: Id, archive: bytes, options: Mapping[str, object]) -> Call[UploadedProblem]:
     path = f"/v1/admin/problems/{_segment(problem_id)}"
     return _single(Request("PUT", path, options, content=archive, extra_seconds=_UPLOAD_SECONDS))
 
 
-def submission(submission_id: str, wait: int, version: str | None) -> Call[SubmissionAnswer]:
+def submission(submission_id: Id, wait: int, version: str | None) -> Call[SubmissionAnswer]:
     return _single(Request("GET", f"/v1/submissions/{_segment(submission_id)}", {"wait": wait, "version": version}))
 
 
-def wait_for_verdict(submission_id: str, timeout: float) -> Call[SubmissionAnswer]:
+def wait_for_verdict(submission_id: Id, timeout: float) -> Call[SubmissionAnswer]:
     deadline = time.monotonic() + timeout
     current = yield from submission(submission_id, wait=0, version=None)
     while current["state"] in UNFINISHED:
@@ -101,38 +106,70 @@ def wait_for_verdict(submission_id: str, timeout: float) -> Call[SubmissionAnswe
     return current
 
 
-def find(external_id: str) -> Call[SubmissionSummary | None]:
+def find(external_id: Id) -> Call[SubmissionSummary | None]:
     filters = {"external_id": external_id}
     require_values(filters)
     page: SubmissionList = yield Request("GET", "/v1/submissions", filters)
     return next(iter(page["items"]), None)
 
 
-def cancel(submission_id: str) -> Call[CancelAnswer]:
+def cancel(submission_id: Id) -> Call[CancelAnswer]:
     return _single(Request("POST", f"/v1/submissions/{_segment(submission_id)}:cancel", {"only_unjudged": True}))
 
 
-def rejudge(key: str, submission_id: str, reason: str | None, priority: Priority | None) -> Call[RejudgeAnswer]:
+def rejudge(key: Id, submission_id: Id, reason: str | None, priority: Priority | None) -> Call[RejudgeAnswer]:
     path = f"/v1/admin/submissions/{_segment(submission_id)}:rejudge"
     body = {"reason": reason, "priority": priority}
-    return _single(Request("POST", path, json=body, headers={"Idempotency-Key": key}))
+    return _single(Request("POST", path, json=body, headers=_keyed(key)))
 
 
 def rejudge_batch(
-    key: str, selection: SelectionBody, reason: str | None, priority: Priority | None
+    key: Id, selection: SelectionBody, reason: str | None, priority: Priority | None
 ) -> Call[RejudgeBatch]:
     require_values(selection)
     body = {"selection": selection, "reason": reason, "priority": priority}
-    return _single(Request("POST", "/v1/admin/rejudge-batches", json=body, headers={"Idempotency-Key": key}))
+    return _single(Request("POST", "/v1/admin/rejudge-batches", json=body, headers=_keyed(key)))
 
 
-def results_page(filters: Mapping[str, str | int]) -> Call[ResultTable]:
+def exclude(submission_id: Id, reason: str | None) -> Call[ExclusionAnswer]:
+    path = f"/v1/admin/submissions/{_segment(submission_id)}:exclude"
+    return _single(Request("POST", path, json={"reason": reason}))
+
+
+def include(submission_id: Id) -> Call[ExclusionAnswer]:
+    return _single(Request("POST", f"/v1/admin/submissions/{_segment(submission_id)}:include"))
+
+
+def change_disqualification(
+    verb: str, user_id: Id, scope: Mapping[str, Id], reason: str | None, dry_run: bool
+) -> Call[DisqualificationAnswer]:
+    require_values(scope)
+    ids = {name: id_text(name, value) for name, value in {"user_id": user_id, **scope}.items()}
+    return _single(Request("POST", f"/v1/admin/users:{verb}", json={**ids, "reason": reason, "dry_run": dry_run}))
+
+
+def disqualifications() -> Call[list[Disqualification]]:
+    items: list[Disqualification] = []
+    after = None
+    while True:
+        page: DisqualificationList = yield Request("GET", "/v1/admin/disqualifications", {"after": after})
+        items += page["items"]
+        if (after := page.get("next")) is None:
+            return items
+
+
+def results_page(filters: Mapping[str, Filter]) -> Call[ResultTable]:
     require_values(filters)
     return _single(Request("GET", "/v1/results", {"limit": 1000, **filters}))
 
 
-def live_url(submission_id: str) -> Call[LiveUrl]:
+def live_url(submission_id: Id) -> Call[LiveUrl]:
     return _single(Request("GET", f"/v1/submissions/{_segment(submission_id)}/live-url"))
+
+
+def full_live_url(base_url: str, submission_id: Id) -> Call[str]:
+    signed = yield from live_url(submission_id)
+    return base_url.rstrip("/") + signed["url"]
 
 
 def details(event: Event) -> Call[VerdictDetails]:
@@ -154,6 +191,11 @@ def _single(request: Request) -> Call[Any]:
     return (yield request)
 
 
-def _segment(text: str) -> str:
+def _keyed(key: Id) -> dict[str, str]:
+    return {"Idempotency-Key": id_text("the key", key)}
+
+
+def _segment(value: Id) -> str:
+    text = id_text("the ID", value)
     refuse_half_characters("the id", text)
     return quote(text, safe="")

@@ -10,6 +10,7 @@ from typing import Any, cast
 
 import httpx
 
+from ._arguments import Id, id_text
 from ._calls import UNFINISHED, Call, submission
 from ._errors import RelayError
 from ._filters import require_values
@@ -24,7 +25,7 @@ from .schema import (
     SubmissionSummary,
 )
 
-KeyedSubmission = tuple[str, SourceSubmissionBody | SubmissionBody]
+KeyedSubmission = tuple[Id, SourceSubmissionBody | SubmissionBody]
 Progress = Callable[[int, int], object]
 
 # The service takes more, but it commits a batch within a time limit, and proxies often refuse a body above 1 MiB.
@@ -96,11 +97,11 @@ class _Group:
 
 
 def wait_for_verdicts(
-    submission_ids: Iterable[str], timeout: float, on_progress: Progress | None
+    submission_ids: Iterable[Id], timeout: float, on_progress: Progress | None
 ) -> Call[list[SubmissionSummary]]:
     """Reads all submissions once, and then only the oldest page that has unfinished ones, until none is left."""
     deadline = time.monotonic() + timeout
-    ids = list(submission_ids)
+    ids = [id_text("each ID", one) for one in submission_ids]
     total = len(set(ids))
     ended: dict[str, SubmissionSummary] = {}
     stack: list[tuple[str | None, list[str]]] = [(None, ids)] if ids else []

@@ -7,16 +7,21 @@ from typing import Any, Self, cast
 
 import httpx
 
-from . import _calls, _many
+from . import _calls, _many, _updates
+from ._arguments import Filter, Id
 from ._calls import Call, Result
 from ._errors import RelayError
 from ._many import KeyedSubmission, Progress
 from ._problem_zip import ProblemFiles, problem_zip
 from ._transport import CONNECT_SECONDS, RETRY_SECONDS, TIMEOUT_SECONDS, Request, Retries, answer_in, client_options
+from ._updates import RowUpdate
 from .schema import (
     AcceptedSubmission,
     CancelAnswer,
+    Disqualification,
+    DisqualificationAnswer,
     Event,
+    ExclusionAnswer,
     Language,
     LiveUrl,
     Priority,
@@ -61,7 +66,7 @@ class Relay:
     def __exit__(self, *_: object) -> None:
         self.http.close()
 
-    def submit(self, key: str, submission: SourceSubmissionBody | SubmissionBody) -> AcceptedSubmission:
+    def submit(self, key: Id, submission: SourceSubmissionBody | SubmissionBody) -> AcceptedSubmission:
         """Submits once per `key`, however often it is called. Derive the key from a row that you have committed."""
         return self._perform(_calls.submit(key, submission))
 
@@ -81,11 +86,11 @@ class Relay:
         """Returns a started run once it has finished or failed."""
         return self._perform(_calls.wait_for_run(run))
 
-    def cancel_run(self, run_id: str) -> Run:
+    def cancel_run(self, run_id: Id) -> Run:
         """Stops a run, unless it has ended."""
         return self._perform(_calls.cancel_run(run_id))
 
-    def problem(self, problem_id: str, *, after: int | None = None) -> PublicProblem:
+    def problem(self, problem_id: Id, *, after: int | None = None) -> PublicProblem:
         """A problem's limits, languages and ten public cases. For more cases, pass its `next` as `after`."""
         return self._perform(_calls.problem(problem_id, after))
 
@@ -93,21 +98,21 @@ class Relay:
         """The languages that work now. It is empty if the judge does not tell."""
         return self._perform(_calls.languages())
 
-    def upload_problem(self, problem_id: str, files: ProblemFiles, **options: str | int | bool) -> UploadedProblem:
+    def upload_problem(self, problem_id: Id, files: ProblemFiles, **options: str | int | bool) -> UploadedProblem:
         """Uploads a folder, a zip, texts by file name, or pairs of input and output, named from 1. Needs an operator."""
         archive = problem_zip(files)
         return self._perform(_calls.upload_problem(problem_id, archive, options))
 
-    def submission(self, submission_id: str, *, wait: int = 0, version: str | None = None) -> SubmissionAnswer:
+    def submission(self, submission_id: Id, *, wait: int = 0, version: str | None = None) -> SubmissionAnswer:
         """Reads a submission; with `wait`, as soon as it changes or no longer has `version`."""
         return self._perform(_calls.submission(submission_id, wait, version))
 
-    def wait_for_verdict(self, submission_id: str, *, timeout: float = math.inf) -> SubmissionAnswer:
+    def wait_for_verdict(self, submission_id: Id, *, timeout: float = math.inf) -> SubmissionAnswer:
         """Returns the submission once it is judged, parked or cancelled. Raises TimeoutError after `timeout` s."""
         return self._perform(_calls.wait_for_verdict(submission_id, timeout))
 
     def wait_for_verdicts(
-        self, submission_ids: Iterable[str], *, timeout: float = math.inf, on_progress: Progress | None = None
+        self, submission_ids: Iterable[Id], *, timeout: float = math.inf, on_progress: Progress | None = None
     ) -> list[SubmissionSummary]:
         """Returns the submissions in the given order, once each is judged, parked or cancelled.
 
@@ -115,7 +120,7 @@ class Relay:
         """
         return self._perform(_many.wait_for_verdicts(submission_ids, timeout, on_progress))
 
-    def submissions(self, **filters: str | int | list[str]) -> Iterator[SubmissionSummary]:
+    def submissions(self, **filters: Filter) -> Iterator[SubmissionSummary]:
         """Yields the submissions that match the filters of GET /v1/submissions, newest first. `from` is `from_`."""
         while True:
             page = self._perform(_many.submissions_page(filters))
@@ -124,27 +129,51 @@ class Relay:
                 return
             filters["after"] = after
 
-    def find(self, external_id: str) -> SubmissionSummary | None:
+    def find(self, external_id: Id) -> SubmissionSummary | None:
         """The newest submission with this id of yours."""
         return self._perform(_calls.find(external_id))
 
-    def cancel(self, submission_id: str) -> CancelAnswer:
+    def cancel(self, submission_id: Id) -> CancelAnswer:
         """Withdraws a submission, but never a rejudge. The status is 409 if it has a verdict or is cancelled."""
         return self._perform(_calls.cancel(submission_id))
 
     def rejudge(
-        self, key: str, submission_id: str, *, reason: str | None = None, priority: Priority | None = None
+        self, key: Id, submission_id: Id, *, reason: str | None = None, priority: Priority | None = None
     ) -> RejudgeAnswer:
         """Starts a rejudge with the problem's current version, once per `key`. Needs an operator."""
         return self._perform(_calls.rejudge(key, submission_id, reason, priority))
 
     def rejudge_batch(
-        self, key: str, selection: SelectionBody, *, reason: str | None = None, priority: Priority | None = None
+        self, key: Id, selection: SelectionBody, *, reason: str | None = None, priority: Priority | None = None
     ) -> RejudgeBatch:
         """Starts a rejudge of all matching submissions, once per `key`. Needs an operator."""
         return self._perform(_calls.rejudge_batch(key, selection, reason, priority))
 
-    def results(self, **filters: str | int) -> Iterator[ResultRow]:
+    def exclude(self, submission_id: Id, *, reason: str | None = None) -> ExclusionAnswer:
+        """Stops counting a submission. The status is 409 if it's already excluded. Needs an operator."""
+        return self._perform(_calls.exclude(submission_id, reason))
+
+    def include(self, submission_id: Id) -> ExclusionAnswer:
+        """Undoes `exclude`. The status is 409 if it isn't excluded or its user is disqualified. Needs an operator."""
+        return self._perform(_calls.include(submission_id))
+
+    def disqualify(
+        self, user_id: Id, *, reason: str | None = None, dry_run: bool = False, **scope: Id
+    ) -> DisqualificationAnswer:
+        """Excludes a user's past and future submissions, everywhere or in one `contest_id` or `course_id`."""
+        return self._perform(_calls.change_disqualification("disqualify", user_id, scope, reason, dry_run))
+
+    def reinstate(
+        self, user_id: Id, *, reason: str | None = None, dry_run: bool = False, **scope: Id
+    ) -> DisqualificationAnswer:
+        """Lifts the disqualification with the same `contest_id` or `course_id`. The status is 404 without one."""
+        return self._perform(_calls.change_disqualification("reinstate", user_id, scope, reason, dry_run))
+
+    def disqualifications(self) -> list[Disqualification]:
+        """The disqualifications, newest first."""
+        return self._perform(_calls.disqualifications())
+
+    def results(self, **filters: Filter) -> Iterator[ResultRow]:
         """Yields each user's results. Filters: contest_id, course_id, problem_id, user_id, to, trust_submitted_at."""
         while True:
             page = self._perform(_calls.results_page(filters))
@@ -153,8 +182,12 @@ class Relay:
                 return
             filters["after"] = after
 
-    def live_url(self, submission_id: str) -> LiveUrl:
-        """A signed path under which a browser can follow the submission."""
+    def full_live_url(self, submission_id: Id) -> str:
+        """A signed URL at which a browser can follow the submission for ten minutes."""
+        return self._perform(_calls.full_live_url(str(self.http.base_url), submission_id))
+
+    def live_url(self, submission_id: Id) -> LiveUrl:
+        """The path of `full_live_url` as `url`, and its expiry. For browsers that use another address."""
         return self._perform(_calls.live_url(submission_id))
 
     def details(self, event: Event) -> VerdictDetails:
@@ -181,6 +214,14 @@ class Relay:
             if page["next"] != after:
                 after = page["next"]
                 save(after)
+
+    def update_for(self, event: Event, marker: str | None) -> RowUpdate | None:
+        """What to store in your row of the event's submission, or None if the event doesn't change it.
+
+        `marker` comes from the row's last update, and it's None at first. Keep the row locked from reading the marker
+        until you've stored the update. Events can arrive in any order and any number of times.
+        """
+        return self._perform(_updates.update_for(event, marker))
 
     def _perform(self, call: Call[Result]) -> Result:
         try:

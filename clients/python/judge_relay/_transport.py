@@ -11,6 +11,7 @@ from typing import Any, Self
 
 import httpx
 
+from ._arguments import with_texts
 from ._errors import RelayError, refuse_half_characters
 from ._proxy import proxy_for
 
@@ -50,9 +51,9 @@ def _limit(name: str, seconds: float) -> float | None:
     return None if math.isinf(seconds) else seconds
 
 
-def encoded(value: object) -> bytes:
+def encoded(body: Mapping[str, Any]) -> bytes:
     """JSON in UTF-8. Half of a surrogate pair becomes an escape, so that the service can name its field."""
-    text = json.dumps(value, ensure_ascii=False, separators=(",", ":"), allow_nan=False)
+    text = json.dumps(with_texts(body), ensure_ascii=False, separators=(",", ":"), allow_nan=False)
     return text.encode(errors="backslashreplace")
 
 
@@ -64,14 +65,14 @@ class Request:
     path: str
     query: Mapping[str, Any] = field(default_factory=dict)
     headers: Mapping[str, str] = field(default_factory=dict)
-    json: object = None
+    json: Mapping[str, Any] | None = None
     content: bytes | None = None
     # The time that the request may take in addition to the client's timeout and its own parameter `wait`.
     extra_seconds: float = 0
     outlasts_outages: bool = False
 
     def build(self, http: httpx.Client | httpx.AsyncClient) -> httpx.Request:
-        query = {name: value for name, value in self.query.items() if value is not None}
+        query = {name: value for name, value in with_texts(self.query).items() if value is not None}
         for name, value in query.items():
             for one in value if isinstance(value, list | tuple) else [value]:
                 refuse_half_characters(f"query {name}", one)

@@ -61,12 +61,52 @@ class Count(TypedDict):
     is_exact: bool
 
 
+class Disqualification(TypedDict):
+    contest_id: NotRequired[str | None]
+    course_id: NotRequired[str | None]
+    created_at: str
+    created_by: str
+    id: str
+    reason: NotRequired[str | None]
+    user_id: str
+
+
+class DisqualificationAnswer(TypedDict):
+    dry_run: bool
+    existed: bool
+    submissions: int
+
+
+class DisqualificationBody(TypedDict):
+    contest_id: NotRequired[str | None]
+    course_id: NotRequired[str | None]
+    dry_run: NotRequired[bool | None]
+    reason: NotRequired[str | None]
+    user_id: str
+
+
+class DisqualificationList(TypedDict):
+    items: list[Disqualification]
+    next: NotRequired[str | None]
+    next_url: NotRequired[str | None]
+
+
 ExceededLimit: TypeAlias = Literal["cpu_time", "wall_time", "memory", "output"]
 
 
 class Excerpt(TypedDict):
     text: str
     truncated: bool
+
+
+class ExclusionAnswer(TypedDict):
+    excluded: bool
+    id: str
+    status_url: str
+
+
+class ExclusionBody(TypedDict):
+    reason: NotRequired[str | None]
 
 
 class FailedCheck(TypedDict):
@@ -172,6 +212,7 @@ class JudgeTest(TypedDict):
 class Language(TypedDict):
     aliases: list[str]
     name: str
+    time_factor: float
     versions: list[str]
 
 
@@ -278,6 +319,7 @@ ProblemChangeSubject: TypeAlias = Literal[
     "include_in_runs",
     "full_feedback",
     "checker_points",
+    "score_mode",
     "open",
     "group_points",
     "group_rule",
@@ -321,42 +363,6 @@ class ProblemLanguage(TypedDict):
 
 
 ProblemProgram: TypeAlias = Literal["checker", "interactor", "driver", "manager", "grader"]
-
-
-class ProblemVersion(TypedDict):
-    after_interactor: NotRequired[str | None]
-    arguments: list[str]
-    case_count: int
-    checker_points: NotRequired[CheckerPoints | None]
-    convention: Convention
-    created_at: str
-    created_by: str
-    data_sha256: str
-    drivers: dict[str, str]
-    groups: list[ProblemGroup]
-    has_grader: bool
-    id: str
-    include_in_runs: bool
-    included_files: list[str]
-    input_file: NotRequired[str | None]
-    judging: str
-    languages: list[str]
-    max_score: NotRequired[float | None]
-    memory_limit_mib: int
-    name: NotRequired[str | None]
-    open: bool
-    output_file: NotRequired[str | None]
-    output_limit_mib: int
-    passes: NotRequired[int | None]
-    policy: CasePolicy
-    problem_id: str
-    processes: NotRequired[int | None]
-    samples: list[str]
-    solution_count: int
-    time_factors: dict[str, float]
-    time_limit_guessed: bool
-    time_limit_ms: int
-    version: int
 
 
 class PublicProblem(TypedDict):
@@ -404,6 +410,7 @@ class ReportedCase(TypedDict):
     limit: NotRequired[ExceededLimit]
     memory: NotRequired[float | None]
     name: NotRequired[str]
+    public: bool
     teamMessage: NotRequired[str]
     teamMessagePublic: NotRequired[bool]
     time: NotRequired[float | None]
@@ -424,6 +431,7 @@ class RequestWarning(TypedDict):
 
 class ResultCell(TypedDict):
     attempts: NotRequired[int | None]
+    combined: bool
     expired: bool
     last_submission_id: NotRequired[str | None]
     max_score: NotRequired[float | None]
@@ -434,6 +442,7 @@ class ResultCell(TypedDict):
     submission_id: NotRequired[str | None]
     submitted_at: NotRequired[str | None]
     unjudged: bool
+    withheld: bool
 
 
 class ResultProblem(TypedDict):
@@ -505,6 +514,9 @@ class ScoreChanges(TypedDict):
     with_same_verdict: int
 
 
+ScoreMode: TypeAlias = Literal["max", "max_subtask"]
+
+
 SelectionBody = TypedDict(
     "SelectionBody",
     {
@@ -541,6 +553,12 @@ Stage: TypeAlias = Literal[
     "judged",
     "cancelled",
 ]
+
+
+class StaleProblem(TypedDict):
+    compared_version: int
+    current_version: int
+    problem_id: str
 
 
 class SubmissionCancelledData(TypedDict):
@@ -622,6 +640,7 @@ class SubmissionState(StrEnum):
 class SubmissionSummary(TypedDict):
     contest_name: NotRequired[str | None]
     created_at: str
+    disqualified: bool
     excluded_at: NotRequired[str | None]
     exclusion_reason: NotRequired[str | None]
     external_id: NotRequired[str | None]
@@ -630,6 +649,7 @@ class SubmissionSummary(TypedDict):
     id: str
     judged_at: NotRequired[str | None]
     lane: str
+    language: NotRequired[str | None]
     max_score: NotRequired[float | None]
     memory_max_bytes: NotRequired[int | None]
     problem_id: str
@@ -752,6 +772,7 @@ class PreviewAnswer(TypedDict):
     is_exact: bool
     patch: NotRequired[PatchAnswer | None]
     queued: NotRequired[QueuedAnswer | None]
+    selection: NotRequired[SelectionBody | None]
 
 
 class ProblemChange(TypedDict):
@@ -760,6 +781,43 @@ class ProblemChange(TypedDict):
     kind: ProblemChangeKind
     name: NotRequired[str | None]
     subject: ProblemChangeSubject
+
+
+class ProblemVersion(TypedDict):
+    after_interactor: NotRequired[str | None]
+    arguments: list[str]
+    case_count: int
+    checker_points: NotRequired[CheckerPoints | None]
+    convention: Convention
+    created_at: str
+    created_by: str
+    data_sha256: str
+    drivers: dict[str, str]
+    groups: list[ProblemGroup]
+    has_grader: bool
+    id: str
+    include_in_runs: bool
+    included_files: list[str]
+    input_file: NotRequired[str | None]
+    judging: str
+    languages: list[str]
+    max_score: NotRequired[float | None]
+    memory_limit_mib: int
+    name: NotRequired[str | None]
+    open: bool
+    output_file: NotRequired[str | None]
+    output_limit_mib: int
+    passes: NotRequired[int | None]
+    policy: CasePolicy
+    problem_id: str
+    processes: NotRequired[int | None]
+    samples: list[str]
+    score_mode: ScoreMode
+    solution_count: int
+    time_factors: dict[str, float]
+    time_limit_guessed: bool
+    time_limit_ms: int
+    version: int
 
 
 class ReplacedVersion(TypedDict):
@@ -831,6 +889,7 @@ class SubmissionAnswer(SubmissionSummary):
     explanations: NotRequired[list[Explanation]]
     imported_at: NotRequired[str | None]
     mode: SubmissionMode
+    newer_problem_version: NotRequired[int]
     problem_version: NotRequired[int]
     progress: NotRequired[CaseProgress]
     report_truncated: bool
@@ -972,6 +1031,7 @@ class RejudgeBatch(TypedDict):
     id: str
     items: ItemsAnswer
     lane: str
+    missed: NotRequired[RejudgeArrivals | None]
     open_max: int
     overtaken: list[str]
     patched: bool
@@ -982,6 +1042,7 @@ class RejudgeBatch(TypedDict):
     selected: bool
     selection: dict[str, Any]
     shadow: bool
+    stale: NotRequired[list[StaleProblem] | None]
     state: str
     unchanged: list[ChangeAnswer]
     unstable: NotRequired[int | None]

@@ -5,10 +5,13 @@ import { requireValues } from "./filters.js";
 import { awaitAll, isUnfinished, nextBatch, type Progress } from "./many.js";
 import { type ProblemFiles, problemZip } from "./problem-zip.js";
 import type { components, paths } from "./schema.js";
+import { type RowUpdate, updateFor } from "./updates.js";
 
 export { WebhookVerificationError } from "standardwebhooks";
 export { type RunState, SubmissionState, Verdict } from "./names.js";
 export type { ProblemFiles } from "./problem-zip.js";
+export { type Installation, startInstallation, type Tenant } from "./testing.js";
+export type { RowUpdate } from "./updates.js";
 export { signWebhook, verifyWebhook } from "./webhooks.js";
 export type Schemas = components["schemas"];
 export type Event = Schemas["Event"];
@@ -17,6 +20,7 @@ export type Payloads = Schemas["Payloads"];
 export type EventOf<Type extends keyof Payloads> = Event & { type: Type; data: Payloads[Type] };
 export type UploadOptions = paths["/v1/admin/problems/{problem_id}"]["put"]["parameters"]["query"];
 export type RejudgeOptions = Pick<Schemas["RejudgeBody"], "reason" | "priority">;
+export type DisqualificationOptions = Omit<Schemas["DisqualificationBody"], "user_id">;
 export type ResultFilters = paths["/v1/results"]["get"]["parameters"]["query"];
 export type SubmissionFilters = Routes["/v1/submissions"]["get"]["parameters"]["query"];
 type SubmissionBody = Schemas["SourceSubmissionBody"] | Schemas["SubmissionBody"];
@@ -94,7 +98,7 @@ export class Relay {
   private readonly timeoutSeconds: number;
 
   constructor(
-    url: string,
+    private readonly url: string,
     token: string,
     private readonly options: RelayOptions = {},
   ) {
@@ -263,6 +267,51 @@ export class Relay {
     return batch as Schemas["RejudgeBatch"];
   }
 
+  /** Stops counting a submission. The status is 409 if it's already excluded. Needs an operator. */
+  exclude(id: string, options: Schemas["ExclusionBody"] = {}): Promise<Schemas["ExclusionAnswer"]> {
+    const request = { params: { path: { id } }, body: options };
+    return this.send((signal) => this.api.POST("/v1/admin/submissions/{id}:exclude", { ...request, signal }));
+  }
+
+  /** Undoes `exclude`. The status is 409 if it isn't excluded or its user is disqualified. Needs an operator. */
+  include(id: string): Promise<Schemas["ExclusionAnswer"]> {
+    const params = { path: { id } };
+    return this.send((signal) => this.api.POST("/v1/admin/submissions/{id}:include", { params, signal }));
+  }
+
+  /** Excludes a user's past and future submissions, everywhere or in one `contest_id` or `course_id`. */
+  disqualify(userId: string, options: DisqualificationOptions = {}) {
+    return this.changeDisqualification("/v1/admin/users:disqualify", userId, options);
+  }
+
+  /** Lifts the disqualification with the same `contest_id` or `course_id`. The status is 404 without one. */
+  reinstate(userId: string, options: DisqualificationOptions = {}) {
+    return this.changeDisqualification("/v1/admin/users:reinstate", userId, options);
+  }
+
+  private async changeDisqualification(
+    path: "/v1/admin/users:disqualify" | "/v1/admin/users:reinstate",
+    userId: string,
+    { reason, dry_run, ...scope }: DisqualificationOptions,
+  ): Promise<Schemas["DisqualificationAnswer"]> {
+    requireValues(scope);
+    const body = { ...scope, user_id: userId, reason, dry_run };
+    return this.send((signal) => this.api.POST(path, { body, signal }));
+  }
+
+  /** The disqualifications, newest first. */
+  async disqualifications(): Promise<Schemas["Disqualification"][]> {
+    const items: Schemas["Disqualification"][] = [];
+    let after: string | undefined;
+    do {
+      const params = { query: { after } };
+      const page = await this.send((signal) => this.api.GET("/v1/admin/disqualifications", { params, signal }));
+      items.push(...page.items);
+      after = page.next ?? undefined;
+    } while (after);
+    return items;
+  }
+
   /** Yields each user's results, from all pages. */
   async *results(filters: ResultFilters = {}): AsyncGenerator<Schemas["ResultRow"], void> {
     requireValues(filters);
@@ -274,7 +323,12 @@ export class Relay {
     } while (query.after);
   }
 
-  /** A signed path under which a browser can follow the submission. */
+  /** A signed URL at which a browser can follow the submission for ten minutes. */
+  async fullLiveUrl(id: string): Promise<string> {
+    return this.url.replace(/\/$/, "") + (await this.liveUrl(id)).url;
+  }
+
+  /** The path of `fullLiveUrl` as `url`, and its expiry. For browsers that use another address. */
   liveUrl(id: string) {
     return this.send((signal) => this.api.GET("/v1/submissions/{id}/live-url", { params: { path: { id } }, signal }));
   }
@@ -304,6 +358,21 @@ export class Relay {
       if (page.next !== after) await save(page.next);
       after = page.next;
     }
+  }
+
+  /**
+   * What to store in your row of the event's submission, or undefined if the event doesn't change it. `marker` comes
+   * from the row's last update, and it's null at first. Keep the row locked from reading the marker until you've stored
+   * the update. Events can arrive in any order and any number of times.
+   */
+  updateFor(event: Event, marker: string | null | undefined): Promise<RowUpdate | undefined> {
+    const byId = (id: string) =>
+      this.submission(id).catch((error) => {
+        // A gateway's 404 doesn't mean that the submission is gone.
+        if (error instanceof RelayError && error.status === 404 && error.problem) return undefined;
+        throw error;
+      });
+    return updateFor(event, marker, { byId, byExternalId: (externalId) => this.find(externalId) });
   }
 
   private submissionsPage(filters: SubmissionFilters, stop?: AbortSignal): Promise<Schemas["SubmissionList"]> {

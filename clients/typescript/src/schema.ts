@@ -260,6 +260,86 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/admin/submissions/{id}:exclude": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post: operations["admin_exclude_submission"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/submissions/{id}:include": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post: operations["admin_include_submission"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/users:disqualify": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post: operations["admin_disqualify_users"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/users:reinstate": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post: operations["admin_reinstate_users"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/disqualifications": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get: operations["admin_list_disqualifications"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/admin/rejudge-batches": {
         parameters: {
             query?: never;
@@ -372,6 +452,35 @@ export interface components {
             count: number;
             is_exact: boolean;
         };
+        Disqualification: {
+            contest_id?: string | null;
+            course_id?: string | null;
+            /** Format: date-time */
+            created_at: string;
+            created_by: string;
+            /** Format: uuid */
+            id: string;
+            reason?: string | null;
+            user_id: string;
+        };
+        DisqualificationAnswer: {
+            dry_run: boolean;
+            existed: boolean;
+            /** Format: int64 */
+            submissions: number;
+        };
+        DisqualificationBody: {
+            contest_id?: string | null;
+            course_id?: string | null;
+            dry_run?: boolean | null;
+            reason?: string | null;
+            user_id: string;
+        };
+        DisqualificationList: {
+            items: components["schemas"]["Disqualification"][];
+            next?: string | null;
+            next_url?: string | null;
+        };
         Event: {
             aggregate_id: string;
             aggregate_type: string;
@@ -401,6 +510,15 @@ export interface components {
         Excerpt: {
             text: string;
             truncated: boolean;
+        };
+        ExclusionAnswer: {
+            excluded: boolean;
+            /** Format: uuid */
+            id: string;
+            status_url: string;
+        };
+        ExclusionBody: {
+            reason?: string | null;
         };
         Explanation: {
             case: number;
@@ -537,6 +655,8 @@ export interface components {
         Language: {
             aliases: string[];
             name: string;
+            /** Format: double */
+            time_factor: number;
             versions: string[];
         };
         LanguageList: {
@@ -607,6 +727,7 @@ export interface components {
             is_exact: boolean;
             patch?: components["schemas"]["PatchAnswer"] | null;
             queued?: components["schemas"]["QueuedAnswer"] | null;
+            selection?: components["schemas"]["SelectionBody"] | null;
         };
         PreviewGroup: {
             /** Format: int64 */
@@ -635,7 +756,7 @@ export interface components {
         /** @enum {string} */
         ProblemChangeKind: "added" | "removed" | "changed";
         /** @enum {string} */
-        ProblemChangeSubject: "name" | "time_limit_ms" | "time_limit_guessed" | "time_rule" | "time_factor" | "memory_limit_mib" | "output_limit_mib" | "policy" | "comparison" | "checker" | "interactor" | "interactor_file" | "manager" | "passes" | "case_arguments" | "grader" | "input_file" | "output_file" | "online_judge" | "eval" | "languages" | "included_file" | "submission_name" | "driver" | "include_in_runs" | "full_feedback" | "checker_points" | "open" | "group_points" | "group_rule" | "group_cases" | "group_requires" | "group_order" | "case_order" | "test_data" | "case" | "input" | "answer" | "sample" | "icpc_format" | "solution" | "skipped_solution";
+        ProblemChangeSubject: "name" | "time_limit_ms" | "time_limit_guessed" | "time_rule" | "time_factor" | "memory_limit_mib" | "output_limit_mib" | "policy" | "comparison" | "checker" | "interactor" | "interactor_file" | "manager" | "passes" | "case_arguments" | "grader" | "input_file" | "output_file" | "online_judge" | "eval" | "languages" | "included_file" | "submission_name" | "driver" | "include_in_runs" | "full_feedback" | "checker_points" | "score_mode" | "open" | "group_points" | "group_rule" | "group_cases" | "group_requires" | "group_order" | "case_order" | "test_data" | "case" | "input" | "answer" | "sample" | "icpc_format" | "solution" | "skipped_solution";
         ProblemDetails: {
             detail: string;
             oldest_cursor?: string | null;
@@ -701,6 +822,7 @@ export interface components {
             /** Format: int32 */
             processes?: number | null;
             samples: string[];
+            score_mode: components["schemas"]["ScoreMode"];
             solution_count: number;
             time_factors: {
                 [key: string]: number;
@@ -766,6 +888,7 @@ export interface components {
             id: string;
             items: components["schemas"]["ItemsAnswer"];
             lane: string;
+            missed?: components["schemas"]["RejudgeArrivals"] | null;
             /** Format: int32 */
             open_max: number;
             overtaken: string[];
@@ -780,6 +903,7 @@ export interface components {
                 [key: string]: unknown;
             };
             shadow: boolean;
+            stale?: components["schemas"]["StaleProblem"][] | null;
             state: string;
             unchanged: components["schemas"]["ChangeAnswer"][];
             /** Format: int64 */
@@ -829,6 +953,7 @@ export interface components {
             /** Format: double */
             memory?: number | null;
             name?: string;
+            public: boolean;
             teamMessage?: string;
             teamMessagePublic?: boolean;
             /** Format: double */
@@ -856,6 +981,7 @@ export interface components {
         ResultCell: {
             /** Format: int64 */
             attempts?: number | null;
+            combined: boolean;
             expired: boolean;
             /** Format: uuid */
             last_submission_id?: string | null;
@@ -872,6 +998,7 @@ export interface components {
             /** Format: date-time */
             submitted_at?: string | null;
             unjudged: boolean;
+            withheld: boolean;
         };
         ResultProblem: {
             problem_id: string;
@@ -974,6 +1101,8 @@ export interface components {
             /** Format: int64 */
             with_same_verdict: number;
         };
+        /** @enum {string} */
+        ScoreMode: "max" | "max_subtask";
         SelectionBody: {
             external_id?: string | null;
             /** Format: date-time */
@@ -1021,6 +1150,13 @@ export interface components {
         };
         /** @enum {string} */
         Stage: "waiting_in_outbox" | "waiting_for_retry" | "being_published" | "quarantined" | "in_stream" | "being_sent" | "at_controller" | "answer_ambiguous" | "unheld" | "parked" | "judged" | "cancelled";
+        StaleProblem: {
+            /** Format: int32 */
+            compared_version: number;
+            /** Format: int32 */
+            current_version: number;
+            problem_id: string;
+        };
         SubmissionAnswer: components["schemas"]["SubmissionSummary"] & {
             /** Format: int32 */
             attempts_used: number;
@@ -1032,6 +1168,8 @@ export interface components {
             /** Format: date-time */
             imported_at?: string | null;
             mode: components["schemas"]["SubmissionMode"];
+            /** Format: int32 */
+            newer_problem_version?: number;
             /** Format: int32 */
             problem_version?: number;
             progress?: components["schemas"]["CaseProgress"];
@@ -1156,6 +1294,7 @@ export interface components {
             contest_name?: string | null;
             /** Format: date-time */
             created_at: string;
+            disqualified: boolean;
             /** Format: date-time */
             excluded_at?: string | null;
             exclusion_reason?: string | null;
@@ -1168,6 +1307,7 @@ export interface components {
             /** Format: date-time */
             judged_at?: string | null;
             lane: string;
+            language?: string | null;
             /** Format: double */
             max_score?: number | null;
             /** Format: int64 */
@@ -2446,12 +2586,14 @@ export interface operations {
                 convention?: "heng" | "icpc" | "testlib" | "cms";
                 arguments?: string;
                 keep_bytes?: boolean;
+                encoding?: string;
                 ignore_interactor_file?: boolean;
                 layout?: "pairs" | "icpc" | "polygon" | "hydro" | "cms" | "ioi";
                 name?: string;
                 samples?: string;
                 open?: boolean;
                 points?: string;
+                score_mode?: "max" | "max_subtask";
                 checker_points?: "fraction" | "percent" | "points" | "pc_only" | "hydro" | "icpc" | "icpc_legacy";
                 languages?: string;
                 submission_name?: string;
@@ -2639,6 +2781,461 @@ export interface operations {
                 };
             };
             415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+        };
+    };
+    admin_exclude_submission: {
+        parameters: {
+            query?: {
+                tenant?: string;
+            };
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": components["schemas"]["ExclusionBody"];
+            };
+        };
+        responses: {
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ExclusionAnswer"];
+                };
+            };
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            408: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+        };
+    };
+    admin_include_submission: {
+        parameters: {
+            query?: {
+                tenant?: string;
+            };
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": components["schemas"]["ExclusionBody"];
+            };
+        };
+        responses: {
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ExclusionAnswer"];
+                };
+            };
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            408: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+        };
+    };
+    admin_disqualify_users: {
+        parameters: {
+            query?: {
+                tenant?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["DisqualificationBody"];
+            };
+        };
+        responses: {
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["DisqualificationAnswer"];
+                };
+            };
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            408: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+        };
+    };
+    admin_reinstate_users: {
+        parameters: {
+            query?: {
+                tenant?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["DisqualificationBody"];
+            };
+        };
+        responses: {
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["DisqualificationAnswer"];
+                };
+            };
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            408: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+        };
+    };
+    admin_list_disqualifications: {
+        parameters: {
+            query?: {
+                limit?: number;
+                after?: string;
+                tenant?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["DisqualificationList"];
+                };
+            };
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            403: {
                 headers: {
                     [name: string]: unknown;
                 };

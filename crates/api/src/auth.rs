@@ -19,7 +19,7 @@ use subtle::ConstantTimeEq;
 
 use super::limits::{connections, party};
 use super::shared::shared_reader::TokenHistory;
-use super::{Api, ApiError};
+use super::{Api, ApiError, forbidden};
 
 /// How long a valid token is cached, and so how long other replicas may accept it after it was revoked.
 const KNOWN_FOR: Duration = Duration::from_secs(10);
@@ -109,6 +109,18 @@ impl Caller {
 pub async fn caller(api: &Api, request: &HttpRequest, permission: Permission) -> Result<Caller, ApiError> {
     let mut caller = authenticate(api, request).await?;
     connections::authenticated(request);
+    if let Err(error) = authorize(&mut caller, request, permission) {
+        Box::pin(forbidden::record(api, request, &caller, &error)).await;
+        return Err(error);
+    }
+    party::set(&caller.tenant, permission);
+    connections::admit_party(request)?;
+    request.extensions_mut().insert(Tenant(caller.tenant.clone()));
+    Ok(caller)
+}
+
+/// Checks the permission, and switches to the tenant that the request names.
+fn authorize(caller: &mut Caller, request: &HttpRequest, permission: Permission) -> Result<(), ApiError> {
     caller.must(permission)?;
     if let Some(tenant) = tenant_asked_for(request)? {
         if !caller.is_environment_admin && tenant != caller.tenant {
@@ -116,10 +128,7 @@ pub async fn caller(api: &Api, request: &HttpRequest, permission: Permission) ->
         }
         caller.tenant = tenant;
     }
-    party::set(&caller.tenant, permission);
-    connections::admit_party(request)?;
-    request.extensions_mut().insert(Tenant(caller.tenant.clone()));
-    Ok(caller)
+    Ok(())
 }
 
 /// The tenant that an authenticated request acts for; kept in the request's extensions.

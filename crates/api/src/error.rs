@@ -32,7 +32,7 @@ pub const PROBLEM_JSON: &str = "application/problem+json";
 const RETRY_AFTER_SECONDS: u32 = 2;
 
 /// Why a request was not executed.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum ApiError {
     /// 400: the body is not JSON, or ended early, so nothing in it can be named.
     BadBody(String),
@@ -330,7 +330,7 @@ impl ApiError {
                 "Whoever cancelled it has the submission judged elsewhere. To have it judged here, use a new key.".to_owned()
             }
             ApiError::NotNow(reason) => format!("Nothing was changed: {reason}."),
-            ApiError::TokenNameTaken => "Choose another name, or delete the token of this name first.".to_owned(),
+            ApiError::TokenNameTaken => "Choose another name. Names are unique across all tenants.".to_owned(),
             ApiError::BodyTooLarge(limit) => format!(
                 "The limit is {limit} bytes. Give large sources and data as files of type \"url\", or send fewer items \
                  at once."

@@ -7,6 +7,7 @@ mod call;
 mod cutover;
 pub mod error;
 mod feed;
+mod forbidden;
 mod idempotency;
 mod in_flight;
 mod languages;
@@ -31,6 +32,7 @@ pub mod results;
 pub mod routes;
 mod runs;
 mod shared;
+mod shared_tables;
 mod signature;
 mod spooled_body;
 mod submissions;
@@ -79,6 +81,8 @@ pub struct ApiOptions {
     pub admin_token_hashes: Vec<[u8; 32]>,
     /// The tenant that this token acts for unless it names another.
     pub admin_tenant: String,
+    /// The global cap on jobs at the judge, if one is configured.
+    pub in_flight_cap: Option<usize>,
     /// Called after new submissions were committed.
     pub wake: Arc<dyn Fn() + Send + Sync>,
     /// Whether submissions queue up for judging.
@@ -125,12 +129,14 @@ pub struct Api {
     lookup_pool: Pool,
     /// The queue for tables of results.
     result_tables: ReadQueue,
+    shared_tables: shared_tables::SharedTables,
     /// The queue for searches, counts, and the pages of exported lists.
     pub searches: ReadQueue,
     pub streams: Streams,
     pub registry: Registry,
     admin_token_hashes: Vec<[u8; 32]>,
     admin_tenant: String,
+    pub in_flight_cap: Option<usize>,
     wake: Arc<dyn Fn() + Send + Sync>,
     metrics: Arc<dyn Fn() -> String + Send + Sync>,
     body_limits: BodyLimits,
@@ -175,11 +181,13 @@ impl Api {
             download_pool: pools.downloads,
             lookup_pool: pools.lookups,
             result_tables: ReadQueue::for_reports(connections),
+            shared_tables: shared_tables::SharedTables::default(),
             searches: ReadQueue::for_reports(connections),
             streams: options.streams,
             registry: options.registry,
             admin_token_hashes: options.admin_token_hashes,
             admin_tenant: options.admin_tenant,
+            in_flight_cap: options.in_flight_cap,
             wake: options.wake,
             metrics: options.metrics,
             body_limits: options.body_limits,

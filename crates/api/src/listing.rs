@@ -71,8 +71,9 @@ query! {
         to: Option<DateTime<Utc>> = time(),
         /// Only pending or judging submissions that haven't changed for more than this many seconds.
         stuck_seconds: Option<i32> = seconds(),
-        /// If true, only submissions that were judged or queued with an older version of an uploaded problem. If false,
-        /// only those that use its current version.
+        /// If true, only submissions that were judged or queued with an older version of an uploaded problem, except
+        /// for verdicts that an operator kept when applying a comparison with the current version. If false, only those
+        /// that use the current version.
         outdated: Option<bool> = boolean(),
         /// An ID to look for. It can be a complete external ID, the last 12 digits of a submission ID, or at least the
         /// first six digits of a submission, attempt or event ID. The first digits encode a time, so they match many
@@ -88,7 +89,7 @@ query! {
         /// name of the user, problem or contest. Word order, case and accents are ignored. To search for a phrase, put
         /// it in double quotes.
         search: Option<String> = text(),
-        /// Only submissions whose program has this `environment.language`.
+        /// Only submissions in this language. You can use any of its names.
         language: Option<String> = id(),
     }
 }

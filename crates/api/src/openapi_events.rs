@@ -49,7 +49,7 @@ struct ParkedData {
 /// The submission or its rejudge was canceled. If `change` is present, the submission was excluded or included instead.
 #[derive(ToSchema)]
 struct CancelledData {
-    /// `cancelled`, or `judged` if the submission still has a verdict.
+    /// `cancelled`, or `judged` if the submission still has a verdict. With `change`, it can be any state.
     state: String,
     /// The verdict from an earlier generation that still stands.
     standing_verdict: Option<String>,
@@ -59,7 +59,7 @@ struct CancelledData {
     standing_score: Option<f64>,
     /// The problem's maximum score for that verdict.
     standing_max_score: Option<f64>,
-    /// `excluded` or `included`. When this field is present, the event's `generation` is a number that's never judged.
+    /// `excluded` or `included`. When this field is present, the event's `generation` doesn't stand for a new judging.
     change: Option<String>,
     /// Whether the verdict is excluded from now on, which means that it doesn't count. Only present with `change`.
     excluded: Option<bool>,

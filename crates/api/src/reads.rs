@@ -65,6 +65,10 @@ pub struct SubmissionAnswer {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub problem_version: Option<i32>,
+    /// The number of the problem's current version, if the problem has changed since `problem_version`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub newer_problem_version: Option<i32>,
     /// The reasons why the submission's current request can't work as intended. Left out if there aren't any.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
@@ -83,7 +87,8 @@ pub struct SubmissionAnswer {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub sandbox: Option<String>,
-    /// The compiler's output for the current verdict. It's null for viewers because it quotes the program.
+    /// The compiler's output for the current verdict. It's null for viewers because it quotes the program. Only
+    /// operators can see the source lines of the problem's files in it.
     pub compile_message: Option<String>,
     /// Whether `cases` or any messages were truncated because the report is larger than 256 KiB. To get everything, use
     /// `report=full`.
@@ -120,6 +125,7 @@ impl SubmissionAnswer {
             imported_at: journey.imported_at,
             can_be_rejudged: journey.has_request,
             problem_version: journey.problem.as_ref().map(|version| version.number),
+            newer_problem_version: journey.problem.as_ref().and_then(|version| version.newer_number),
             warnings: journey.warnings.clone(),
             cases: details.cases,
             explanations: details.explanations,

@@ -1,10 +1,13 @@
 //! `GET /v1/results` and `GET /v1/results.csv`: the table of users by problems.
 
+use std::sync::Arc;
+
 use actix_web::http::header::ContentDisposition;
 use actix_web::{HttpResponse, web};
 use chrono::{DateTime, Utc};
 use judge_relay_operations::common::spreadsheet::Dialect;
 use judge_relay_operations::reports::results::{self, PAGE_MAX, ResultFilter, ResultTable};
+use judge_relay_store::reports::result_table;
 
 use crate::Api;
 use crate::auth::Caller;
@@ -12,6 +15,7 @@ use crate::call::{Call, Read, Reply};
 use crate::error::ApiError;
 use crate::openapi_routes::REPORT_REFUSED;
 use crate::query::{QueryString, query};
+use crate::shared_tables::TableKey;
 
 pub const PAGE_DEFAULT: u16 = 100;
 const SORTED_PAGES_MAX: usize = 5;
@@ -95,20 +99,31 @@ pub async fn download_results(call: Call<Read>, query: QueryString<(ResultsQuery
     Ok(HttpResponse::Ok().content_type("text/csv; charset=utf-8").insert_header(disposition).body(text))
 }
 
-/// The users after `after`, as many as a reader may sort at once. A table without a scope is costlier, and gets fewer.
+/// The users after `after`, for the dashboard. Its readers share the table, so a large one may be a few seconds old.
 pub async fn for_sorting(
     api: &Api,
     caller: &Caller,
     conditions: ResultsQuery,
     after: Option<String>,
+) -> Result<Arc<ResultTable>, ApiError> {
+    let key = TableKey { tenant: caller.tenant.clone(), filter: conditions.filter(), after: after.unwrap_or_default() };
+    let actions = api.store(result_table::latest_actions(&api.pool, &key.tenant, &key.filter)).await?;
+    api.shared_tables.get(&key, actions, sortable_pages(api, caller, &key.filter, &key.after)).await
+}
+
+/// As many users as a reader may sort at once. A table without a scope is costlier, and gets fewer.
+async fn sortable_pages(
+    api: &Api,
+    caller: &Caller,
+    filter: &ResultFilter,
+    after: &str,
 ) -> Result<ResultTable, ApiError> {
-    let filter = conditions.filter();
     let has_scope = filter.contest_id.is_some() || filter.course_id.is_some() || filter.problem_id.is_some();
-    let mut table = page_in_turn(api, caller, &filter, after.unwrap_or_default(), PAGE_MAX).await?;
+    let mut table = page_in_turn(api, caller, filter, after.to_owned(), PAGE_MAX).await?;
     let pages_max = if has_scope { SORTED_PAGES_MAX } else { 1 };
     for _ in 1..pages_max {
         let Some(after) = table.next.take() else { break };
-        table.append(page_in_turn(api, caller, &filter, after, PAGE_MAX).await?);
+        table.append(page_in_turn(api, caller, filter, after, PAGE_MAX).await?);
     }
     Ok(table)
 }

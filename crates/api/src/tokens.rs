@@ -112,7 +112,9 @@ pub async fn rotate(call: Call<ManageTokens>, name: web::Path<String>) -> Reply 
             description = "The caller isn't an administrator, or the token would have `shared_controls` and the caller \
                 doesn't, or it would be extended beyond the caller's expiration date"),
         (status = 404, description = "There isn't a live token with this name"),
-        (status = 409, description = "A token with this role can't have `shared_controls`"),
+        (status = 409,
+            description = "A token with this role can't have `shared_controls`, or a field doesn't have its `expected` \
+                value"),
     ),
 )]
 pub async fn set_token(call: Call<ManageTokens>, name: web::Path<String>, body: web::Payload) -> Reply {
@@ -120,7 +122,7 @@ pub async fn set_token(call: Call<ManageTokens>, name: web::Path<String>, body: 
     let token = tokens::set(call.session(), authority(&call)?, &name, input).await?;
     call.api.tokens.forget(&name);
     let (shared_controls, expires_at) = (Some(token.shared_controls), Nullable(Some(token.expires_at)));
-    Ok(HttpResponse::Ok().json(TokenSettings { shared_controls, expires_at }))
+    Ok(HttpResponse::Ok().json(TokenSettings { shared_controls, expires_at, expected: None }))
 }
 
 /// Names are unique across tenants, so the environment's administrator need not name the tenant.

@@ -1,13 +1,17 @@
 //! Tables for a terminal, never wider than it is. No value is cut off, and ids stay in one piece so that they can be copied.
+//!
+//! `comfy-table` aligns and wraps the cells. We choose the columns' widths, because it would split an id or overflow
+//! when space runs out. In that case, we switch to a shorter layout or to paragraphs.
 
-use textwrap::core::display_width;
+use comfy_table::{ColumnConstraint, Table, Width, presets};
 use textwrap::{Options, WordSplitter};
+use unicode_width::UnicodeWidthStr;
 
 const GAP: &str = "  ";
-/// Text is not wrapped into a narrower column.
+/// In a pipe or a file, text is not wrapped into a narrower column.
 const WRAPPED_MIN: usize = 30;
-/// Where a terminal has several columns of text wrapped, none gets narrower than this.
-const SHARED_MIN: usize = 20;
+/// The same for a terminal.
+const TERMINAL_WRAPPED_MIN: usize = 20;
 /// The width of output that goes to no terminal.
 const PIPE_WIDTH: usize = 80;
 
@@ -29,22 +33,52 @@ impl Layout {
         Layout { head, rows: rows.iter().map(visible).collect() }
     }
 
-    /// The columns side by side, if they fit. A column may be wrapped at its spaces down to `narrowest`, the widest
-    /// one first.
-    fn columns(&self, limit: usize, narrowest: usize) -> Option<String> {
-        let all = || std::iter::once(&self.head).chain(&self.rows);
-        let cells = |column: usize| all().filter_map(move |row| row.get(column));
-        let widest = |column| cells(column).map(|cell| display_width(cell)).max().unwrap_or(0);
-        let longest_word = |column| cells(column).flat_map(|cell| cell.split(' ')).map(display_width).max();
-        let bounds = |column| (longest_word(column).unwrap_or(0).max(narrowest), widest(column));
-        let bounds: Vec<(usize, usize)> = (0..self.head.len()).map(bounds).collect();
+    /// The heading of a column, and then its values.
+    fn cells(&self, column: usize) -> impl Iterator<Item = &str> {
+        std::iter::once(&self.head).chain(&self.rows).filter_map(move |row| row.get(column)).map(String::as_str)
+    }
+
+    /// One line for each row, if that fits.
+    fn unwrapped(&self, limit: usize) -> Option<String> {
+        let widths: Vec<usize> = (0..self.head.len()).map(|column| widest(self.cells(column))).collect();
+        have_room(&widths, limit).then(|| self.side_by_side(&widths))
+    }
+
+    /// Wraps the headings, and then the widest columns, if that's enough. Lines break at spaces, and no column is
+    /// wrapped to less than `narrowest`.
+    fn wrapped(&self, limit: usize, narrowest: usize) -> Option<String> {
+        let bounds = |column| {
+            let longest_word = widest(self.cells(column).flat_map(|cell| cell.split(' ')));
+            let longest_value = widest(self.cells(column).skip(1));
+            (longest_word.max(narrowest), longest_word.max(longest_value))
+        };
+        let mut bounds: Vec<(usize, usize)> = (0..self.head.len()).map(bounds).collect();
+        // Beside a single column of names, paragraphs would gain little, so a word that's too long is split.
+        if let [(_, names), (least, _)] = &mut bounds[..] {
+            *least = limit.saturating_sub(*names + GAP.len()).clamp(narrowest, *least);
+        }
         let capped = |cap: usize| bounds.iter().map(|&(least, most)| cap.max(least).min(most)).collect::<Vec<_>>();
-        let widths = (0..=limit).rev().map(capped).find(|widths| excess(limit, widths) == 0)?;
-        Some(all().flat_map(|row| side_by_side(row, &widths)).collect::<Vec<_>>().join("\n"))
+        let widths = (0..=limit).rev().map(capped).find(|widths| have_room(widths, limit))?;
+        Some(self.side_by_side(&widths))
+    }
+
+    fn paragraphs(&self, limit: usize) -> String {
+        let paragraphs: Vec<String> = self.rows.iter().map(|row| paragraph(limit, &self.head, row)).collect();
+        if paragraphs.is_empty() { "none".to_owned() } else { paragraphs.join("\n") }
     }
 
     fn within(&self, limit: usize) -> String {
-        within(limit, &self.head.iter().map(String::as_str).collect::<Vec<_>>(), &self.rows)
+        self.unwrapped(limit).or_else(|| self.wrapped(limit, WRAPPED_MIN)).unwrap_or_else(|| self.paragraphs(limit))
+    }
+
+    fn side_by_side(&self, widths: &[usize]) -> String {
+        let mut table = Table::new();
+        table.load_style(presets::NOTHING).set_header(&self.head).add_rows(&self.rows);
+        for (column, width) in table.column_iter_mut().zip(widths) {
+            let padded = Width::Fixed(u16::try_from(width + GAP.len()).unwrap_or(u16::MAX));
+            column.set_padding((0, GAP.len() as u16)).set_constraint(ColumnConstraint::Absolute(padded));
+        }
+        table.trim_fmt()
     }
 }
 
@@ -60,40 +94,24 @@ pub fn table_or_shorter(whole: &Layout, shorter: &[Layout]) -> String {
 
 /// The same for a terminal of this width.
 pub fn on_terminal(limit: usize, whole: &Layout, shorter: &[Layout]) -> String {
-    let first = |narrowest| std::iter::once(whole).chain(shorter).find_map(|layout| layout.columns(limit, narrowest));
-    first(usize::MAX).or_else(|| first(SHARED_MIN)).unwrap_or_else(|| whole.within(limit))
+    let layouts = || std::iter::once(whole).chain(shorter);
+    let unwrapped = layouts().find_map(|layout| layout.unwrapped(limit));
+    let wrapped = || layouts().find_map(|layout| layout.wrapped(limit, TERMINAL_WRAPPED_MIN));
+    unwrapped.or_else(wrapped).unwrap_or_else(|| whole.paragraphs(limit))
 }
 
-/// By how much columns of these widths are wider than the limit.
-fn excess(limit: usize, widths: &[usize]) -> usize {
-    widths.iter().map(|width| width + GAP.len()).sum::<usize>().saturating_sub(limit + GAP.len())
-}
-
-/// Wraps only the headings and then the widest column, or else makes paragraphs. The cells have no control characters.
+/// A table for a file or a pipe of this width.
 pub fn within(limit: usize, head: &[&str], rows: &[Vec<String>]) -> String {
-    let head: Vec<String> = head.iter().map(|&heading| heading.to_owned()).collect();
-    let all = || std::iter::once(&head).chain(rows);
-    let cells = |column: usize| all().filter_map(move |row| row.get(column));
-    let widest = |column| cells(column).map(|cell| display_width(cell)).max().unwrap_or(0);
-    let mut widths: Vec<usize> = (0..head.len()).map(widest).collect();
-    if excess(limit, &widths) > 0 {
-        for (column, width) in widths.iter_mut().enumerate() {
-            let values = cells(column).skip(1).map(String::as_str);
-            *width = head[column].split(' ').chain(values).map(display_width).max().unwrap_or(0);
-        }
-    }
-    let excess = excess(limit, &widths);
-    if let Some((column, width)) = widths.iter_mut().enumerate().max_by_key(|(_, width)| **width).filter(|_| excess > 0)
-    {
-        *width = width.saturating_sub(excess);
-        let longest_word = cells(column).flat_map(|cell| cell.split(' ')).map(display_width).max().unwrap_or(0);
-        // Beside a single column of names, paragraphs would gain little.
-        if *width < WRAPPED_MIN || (*width < longest_word && head.len() > 2) {
-            let paragraphs: Vec<String> = rows.iter().map(|row| paragraph(limit, &head, row)).collect();
-            return if rows.is_empty() { "none".to_owned() } else { paragraphs.join("\n") };
-        }
-    }
-    all().flat_map(|row| side_by_side(row, &widths)).collect::<Vec<_>>().join("\n")
+    Layout::new(head, rows).within(limit)
+}
+
+/// The width that these texts need. Even an empty column is one character wide.
+fn widest<'a>(texts: impl Iterator<Item = &'a str>) -> usize {
+    texts.map(UnicodeWidthStr::width).fold(1, usize::max)
+}
+
+fn have_room(widths: &[usize], limit: usize) -> bool {
+    widths.iter().map(|width| width + GAP.len()).sum::<usize>() <= limit + GAP.len()
 }
 
 /// Wraps the lines of a text that are wider than the terminal. They continue indented.
@@ -110,18 +128,6 @@ fn wrapping<'a>(width: usize) -> Options<'a> {
     Options::new(width).word_splitter(WordSplitter::NoHyphenation)
 }
 
-fn side_by_side(row: &[String], widths: &[usize]) -> Vec<String> {
-    let cells: Vec<_> = row.iter().zip(widths).map(|(cell, width)| textwrap::wrap(cell, wrapping(*width))).collect();
-    let line = |number: usize| {
-        let padded = cells.iter().zip(widths).map(|(lines, width)| {
-            let text = lines.get(number).map_or("", |line| &**line);
-            format!("{text}{}", " ".repeat(width.saturating_sub(display_width(text))))
-        });
-        padded.collect::<Vec<_>>().join(GAP).trim_end().to_owned()
-    };
-    (0..cells.iter().map(Vec::len).max().unwrap_or(0)).map(line).collect()
-}
-
 /// Only the first line is not indented. A line ends between two fields where it can.
 fn paragraph(limit: usize, head: &[String], row: &[String]) -> String {
     let mut lines: Vec<String> = Vec::new();
@@ -129,9 +135,7 @@ fn paragraph(limit: usize, head: &[String], row: &[String]) -> String {
         let field = if heading.is_empty() { value.clone() } else { format!("{heading}: {value}") };
         let indent = if lines.is_empty() { "" } else { GAP };
         match lines.last_mut() {
-            Some(line) if display_width(line) + GAP.len() + display_width(&field) <= limit => {
-                line.extend([GAP, &field])
-            }
+            Some(line) if line.width() + GAP.len() + field.width() <= limit => line.extend([GAP, &field]),
             _ => {
                 let options = wrapping(limit).initial_indent(indent).subsequent_indent("    ");
                 lines.extend(textwrap::wrap(&field, options).into_iter().map(String::from));

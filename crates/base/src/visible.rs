@@ -17,9 +17,10 @@ pub fn line(text: &str) -> String {
     shown
 }
 
-/// The same for text whose line feeds are our own.
+/// The same for text whose line feeds are our own. It keeps tabs, because quoted source code is indented with them.
 pub fn lines(text: &str) -> String {
-    text.split('\n').map(line).collect::<Vec<_>>().join("\n")
+    let with_tabs = |text: &str| text.split('\t').map(line).collect::<Vec<_>>().join("\t");
+    text.split('\n').map(with_tabs).collect::<Vec<_>>().join("\n")
 }
 
 /// Whether a character leaves no ink: white space, control characters, joiners and the like.

@@ -51,10 +51,10 @@ pub(super) fn audit(arguments: &Arguments) -> ExitCode {
         action: arguments.action.clone(),
         target: arguments.target.clone(),
         search: arguments.search.clone(),
-        also_actions: Vec::new(),
         from: arguments.from,
         to: arguments.to,
         before: arguments.after,
+        ..AuditFilter::default()
     };
     arguments.operation.run(async |pool| {
         let rows = audit_log::list(pool, &arguments.operation.tenant, &filter, arguments.limit).await?;

@@ -53,7 +53,8 @@ pub(super) struct Conditions {
     /// Only submissions in this language.
     #[arg(long, help_heading = "Conditions")]
     language: Option<String>,
-    /// Only submissions that were judged or queued with an older version of an uploaded problem.
+    /// Only submissions that were judged or queued with an older version of an uploaded problem. Verdicts that you
+    /// kept when applying a comparison with the current version are left out.
     #[arg(long, help_heading = "Conditions")]
     outdated: bool,
     /// Only submissions that match all of these words. The search covers the external ID and the ID and name of the
@@ -130,6 +131,7 @@ pub(super) fn submissions(rows: &[SubmissionRow]) -> String {
     let submitted: Column = ("submitted", |row| time(row.created_at));
     let user: Column = ("user", |row| named(&row.user_id, row.user_name.as_deref()));
     let problem: Column = ("problem", |row| named(&row.problem_id, row.problem_name.as_deref()));
+    let language: Column = ("language", |row| row.language.clone().unwrap_or_default());
     let lane: Column = ("lane", |row| row.lane.clone());
     let state: Column = ("state", |row| row.state.to_string());
     let verdict: Column = ("verdict", verdict_cell);
@@ -140,7 +142,7 @@ pub(super) fn submissions(rows: &[SubmissionRow]) -> String {
         let cells = |row| columns.iter().map(|(_, cell)| cell(row)).collect();
         Layout::new(&head, &rows.iter().map(cells).collect::<Vec<_>>())
     };
-    let whole = layout(&[id, external_id, submitted, user, problem, lane, state, verdict, generation]);
+    let whole = layout(&[id, external_id, submitted, user, problem, language, lane, state, verdict, generation]);
     let shorter = if rows.iter().any(|row| row.external_id.is_some()) {
         vec![
             layout(&[id, external_id, submitted, user, problem, result]),

@@ -147,6 +147,7 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
                     boundary: boundary.clone(),
                     problem_id: problem.clone(),
                     without_problem: Some(*without_problem),
+                    before: None,
                     reason: reason.clone(),
                     dry_run: Some(*dry_run),
                 };

@@ -34,14 +34,14 @@ pub(super) fn add_checker_failure(failure: Option<&CheckerFailure>, output: &mut
     let place = case.as_ref().map(|case| format!(" in case {}", case.name)).unwrap_or_default();
     let mut lines = vec![visible::line(&format!("the {program} has failed{place}, hidden from contestants"))];
     lines.push(format!("  {}", visible::line(message)));
-    lines.push(excerpt("its error output", "end", error_output));
+    lines.push(excerpt("its error output", "its end", error_output));
     if let Some(case) = case {
         if !case.checker_output.text.is_empty() {
-            lines.push(excerpt("its output", "beginning", &case.checker_output));
+            lines.push(excerpt("its output", "its beginning", &case.checker_output));
         }
-        lines.push(excerpt("input", "beginning", &case.input));
-        lines.extend(case.expected.iter().map(|text| excerpt("expected output", "beginning", text)));
-        lines.extend(case.output.iter().map(|text| excerpt("output of the submitted program", "beginning", text)));
+        lines.push(excerpt("input", "its beginning", &case.input));
+        lines.extend(case.expected.iter().map(|text| excerpt("expected output", "its beginning", text)));
+        lines.extend(case.output.iter().map(|text| excerpt("output of the submitted program", "its beginning", text)));
     }
     output.text += &format!("\n\n{}", lines.join("\n"));
     output.json["checker_failure"] = json!(failure);

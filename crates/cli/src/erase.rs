@@ -66,8 +66,8 @@ async fn finish(session: Session<'_>, command: &EraseUser) -> Outcome<CommandOut
         progress = work().await?;
         deleted += progress.deleted;
     }
-    let Erasure { found, similar_users, other_scopes, .. } = first;
-    let erasure = Erasure { found, deleted, similar_users, other_scopes, ..progress };
+    let Erasure { found, similar_users, .. } = first;
+    let erasure = Erasure { found, deleted, similar_users, ..progress };
     Ok(CommandOutput::of(&erasure, final_text(command, &erasure), true))
 }
 
@@ -79,24 +79,40 @@ fn final_text(command: &EraseUser, erasure: &Erasure) -> String {
     if !erasure.found {
         return not_found_text(command, erasure);
     }
-    let erased = format!("The user is erased. Deleted submissions, shadows and runs: {}.", erasure.deleted);
-    Vec::from_iter([erased].into_iter().chain(namesakes_text(erasure))).join("\n\n")
+    let (scope, deleted) = (scope_text(command), erasure.deleted);
+    let mut paragraphs =
+        vec![visible::line(&format!("The user is erased{scope}. Deleted submissions, shadows and runs: {deleted}."))];
+    paragraphs.extend(elsewhere_text(erasure));
+    paragraphs.extend(namesakes_text(erasure));
+    paragraphs.join("\n\n")
+}
+
+fn scope_text(command: &EraseUser) -> String {
+    match (&command.contest_id, &command.course_id) {
+        (Some(contest), _) => format!(" in the contest \"{contest}\""),
+        (_, Some(course)) => format!(" in the course \"{course}\""),
+        _ => String::new(),
+    }
+}
+
+fn elsewhere_text(Erasure { other_submissions, other_scopes, .. }: &Erasure) -> Option<String> {
+    let table = scopes_table(other_scopes).map(|table| format!("\n{table}")).unwrap_or_default();
+    (*other_submissions > 0 || !table.is_empty()).then(|| {
+        format!("The user's data elsewhere isn't erased. Submissions that remain: {other_submissions}.{table}")
+    })
 }
 
 fn preview_text(preview: &Erasure) -> String {
     let mut paragraphs = vec![format!("To be erased: {}.", counts(preview))];
     paragraphs.extend(scopes_table(&preview.scopes));
+    paragraphs.extend(elsewhere_text(preview));
     paragraphs.extend(preview.warning.clone());
     paragraphs.extend(namesakes_text(preview));
     paragraphs.join("\n\n")
 }
 
 fn not_found_text(command: &EraseUser, erasure: &Erasure) -> String {
-    let scope = match (&command.contest_id, &command.course_id) {
-        (Some(contest), _) => format!(" in the contest \"{contest}\""),
-        (_, Some(course)) => format!(" in the course \"{course}\""),
-        _ => String::new(),
-    };
+    let scope = scope_text(command);
     let mut paragraphs = vec![visible::line(&format!(
         "Nothing is stored under the ID \"{}\"{scope}. Nothing was erased. Unless you've already erased this user, \
          check the spelling: IDs are case-sensitive, and a display name isn't an ID.",

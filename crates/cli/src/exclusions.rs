@@ -1,4 +1,4 @@
-//! `exclude` and `include`: judged submissions leave the counters, or return to them.
+//! `exclude` and `include`: submissions leave the counters, or return to them.
 
 use std::process::ExitCode;
 

@@ -87,7 +87,8 @@ pub(super) fn lanes(arguments: &Arguments) -> ExitCode {
             Verb::Set(Setting { name, numbers }) => {
                 let Numbers { weight, in_flight_cap, reserve } = *numbers;
                 let in_flight_cap = Nullable(in_flight_cap.map(|Cap(cap)| cap));
-                lanes::set(session, name, SetLane { weight, in_flight_cap, reserve }.into()).await?
+                lanes::set(session, None, name, SetLane { weight, in_flight_cap, reserve, expected: None }.into())
+                    .await?
             }
         }))
     })

@@ -24,8 +24,11 @@ pub(super) fn languages(arguments: &Arguments) -> ExitCode {
         if list.reported_at.is_none() {
             return Ok(CommandOutput::of(&list, NO_REPORT.to_owned(), false));
         }
-        let row = |one: &Language| vec![one.name.clone(), one.aliases.join(", "), one.versions.join("; ")];
-        let text = table(&["language", "other names", "version"], &list.items.iter().map(row).collect::<Vec<_>>());
+        let row = |one: &Language| {
+            vec![one.name.clone(), one.aliases.join(", "), one.time_factor.to_string(), one.versions.join("; ")]
+        };
+        let head = ["language", "other names", "time factor", "version"];
+        let text = table(&head, &list.items.iter().map(row).collect::<Vec<_>>());
         Ok(CommandOutput::of(&list, text, true))
     })
 }

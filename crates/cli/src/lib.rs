@@ -16,9 +16,11 @@ mod database;
 mod dead_letters;
 mod deadline;
 mod details;
+mod disqualifications;
 mod erase;
 mod events;
 mod exclusions;
+mod gradings;
 mod import;
 mod lanes;
 mod languages;
@@ -70,6 +72,8 @@ pub enum OperatorCommand {
     Submissions(submissions::Arguments),
     /// Show who solved what in a contest, a course or the whole tenant.
     Results(results::Arguments),
+    /// List the stored gradings, and get their grades and feedback.
+    Gradings(gradings::Arguments),
     /// Export the source code for a problem, contest or course as a zip.
     Sources(sources::Arguments),
     /// Upload, list, show and verify problems.
@@ -86,13 +90,22 @@ pub enum OperatorCommand {
     Rejudge(rejudge::Arguments),
     /// Cancel submissions or their rejudges before they get a verdict.
     Cancel(cancel::Arguments),
-    /// Stop counting judged submissions.
+    /// Stop counting submissions.
     ///
     /// Excluded submissions are left out of the counters and can't be the first to solve a problem. They keep their
     /// verdicts and history.
     Exclude(exclusions::Arguments),
     /// Start counting excluded submissions again.
     Include(exclusions::Arguments),
+    /// Stop counting a user's submissions, including future ones.
+    Disqualify(disqualifications::Arguments),
+    /// Lift a disqualification.
+    ///
+    /// Specify the same contest or course as when you disqualified the user. Submissions that you excluded with
+    /// `exclude` stay excluded.
+    Reinstate(disqualifications::Arguments),
+    /// List the disqualified users.
+    Disqualifications(disqualifications::ListArguments),
     /// Erase a user's submissions, results, counters and name.
     Erase(erase::Arguments),
     /// Migrate a site from another pipeline: shadow, compare, go live or roll back.
@@ -138,6 +151,7 @@ pub fn execute(command: &OperatorCommand) -> ExitCode {
         OperatorCommand::Status(arguments) => status::status(arguments),
         OperatorCommand::Submissions(arguments) => submissions::submissions(arguments),
         OperatorCommand::Results(arguments) => results::results(arguments),
+        OperatorCommand::Gradings(arguments) => gradings::gradings(arguments),
         OperatorCommand::Sources(arguments) => sources::sources(arguments),
         OperatorCommand::Problems(arguments) => problems::problems(arguments),
         OperatorCommand::Run(arguments) => run::run(arguments),
@@ -147,6 +161,9 @@ pub fn execute(command: &OperatorCommand) -> ExitCode {
         OperatorCommand::Cancel(arguments) => cancel::cancel(arguments),
         OperatorCommand::Exclude(arguments) => exclusions::change(arguments, exclusions::ExclusionChange::Exclude),
         OperatorCommand::Include(arguments) => exclusions::change(arguments, exclusions::ExclusionChange::Include),
+        OperatorCommand::Disqualify(arguments) => disqualifications::disqualify(arguments),
+        OperatorCommand::Reinstate(arguments) => disqualifications::reinstate(arguments),
+        OperatorCommand::Disqualifications(arguments) => disqualifications::list(arguments),
         OperatorCommand::Erase(arguments) => erase::erase(arguments),
         OperatorCommand::Cutover(arguments) => cutover::cutover(arguments),
         OperatorCommand::DeadLetters(arguments) => dead_letters::dead_letters(arguments),

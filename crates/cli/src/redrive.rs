@@ -69,6 +69,7 @@ async fn of_cause(session: Session<'_>, arguments: &Arguments) -> Outcome<Comman
         cause_class: arguments.cause_class.clone(),
         boundary: arguments.boundary.clone(),
         problem_id: arguments.conditions.selection().problem_id,
+        before: None,
         dry_run: Some(arguments.dry_run),
     };
     let answers = all_dead_letters(async || dead_letters::redrive(session, command.clone().into()).await).await?;

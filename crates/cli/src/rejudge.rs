@@ -432,6 +432,9 @@ fn show(row: BatchRow) -> CommandOutput {
             blocked.count, row.open_max
         );
     }
+    for problem in row.stale.iter().flatten() {
+        text += &format!("\n\nIt can't be applied: {}.", visible::line(&problem.refusal()));
+    }
     if row.repeat > 1 {
         text += &format!("\n\nUnstable verdicts in {} runs: {}", row.repeat, row.unstable.unwrap_or(0));
     }
@@ -478,6 +481,14 @@ fn show(row: BatchRow) -> CommandOutput {
             conditions::number(Count { count: arrived.count, is_exact: arrived.is_exact }),
             lines(&arrived.examples),
             operation::time(row.created_at)
+        );
+    }
+    if let Some(missed) = row.missed.as_ref().filter(|missed| missed.count > 0) {
+        text += &format!(
+            "\n\nCame too late for this batch, and still use an older version of the problem: {}{}\nTo cover them, \
+             start a batch with the same conditions and --outdated",
+            conditions::number(Count { count: missed.count, is_exact: missed.is_exact }),
+            lines(&missed.examples)
         );
     }
     CommandOutput::of(&row, text, true)

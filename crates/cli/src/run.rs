@@ -4,7 +4,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use judge_relay_grading::download::file_types::Extensions;
+use judge_relay_judging::encoding::Encoding;
+use judge_relay_judging::languages::Extensions;
 use judge_relay_operations::delivery::languages::LanguageNames;
 use judge_relay_operations::delivery::submissions::from_file;
 use judge_relay_operations::problems::runs::{self, Run, RunInput, StartRun};
@@ -14,7 +15,6 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::operation::{CommandOutput, Operation, refused, table};
-use super::source_file::read_text;
 use super::{details, source_file, waiting};
 
 const HELP: &str = "\
@@ -49,6 +49,9 @@ pub struct Arguments {
     /// an upload.
     #[arg(long)]
     keep_bytes: bool,
+    /// The encoding of any files that aren't valid UTF-8, such as gbk or windows-1252.
+    #[arg(long)]
+    encoding: Option<Encoding>,
     /// The program's language. By default, it's detected from the file extension.
     #[arg(long)]
     language: Option<String>,
@@ -76,12 +79,13 @@ impl Arguments {
             return Err("only one file can be standard input; name the others".to_owned());
         }
         let language = from_file::language(&self.file, self.language.as_deref(), extensions)?;
+        let read_text = |file: &PathBuf| source_file::read_text(file, self.encoding);
         let source = read_text(&self.file)?;
         let options = from_file::options(&self.file, &source, language, &self.option);
-        let further_files = source_file::further_files(&self.file, &self.further)?;
+        let further_files = source_file::further_files(&self.file, &self.further, self.encoding)?;
         let mut cases = Vec::new();
         for (index, file) in self.input.iter().enumerate() {
-            let expected_output = self.expected.get(index).map(|file| read_text(file)).transpose()?;
+            let expected_output = self.expected.get(index).map(read_text).transpose()?;
             cases.push(RunInput { input: read_text(file)?, expected_output });
         }
         Ok(StartRun {

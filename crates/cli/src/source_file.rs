@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::path::{self, Component, Path, PathBuf};
 
-use judge_relay_grading::download::file_types::text;
+use judge_relay_base::visible;
+use judge_relay_judging::encoding::Encoding;
 use judge_relay_judging::problem::FurtherFiles;
+use judge_relay_operations::delivery::languages::SourceText;
 use unicode_normalization::UnicodeNormalization;
 
 /// `-` is standard input.
@@ -18,14 +20,24 @@ pub(super) fn read(file: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// The error is a whole message.
-pub(super) fn read_text(file: &Path) -> Result<String, String> {
-    read(file).map(text).map_err(|error| format!("{} cannot be read: {error}", file.display()))
+/// Invalid bytes in a comment only cause a warning. The error is a whole message.
+pub(super) fn read_text(file: &Path, encoding: Option<Encoding>) -> Result<String, String> {
+    let bytes = read(file).map_err(|error| format!("{} cannot be read: {error}", file.display()))?;
+    let decoded = SourceText::decode(&file.to_string_lossy(), &bytes, encoding);
+    let SourceText { text, invalid } = decoded.check().map_err(|invalid| invalid.with_advice())?;
+    if let Some(invalid) = invalid {
+        err!("warning: {}", visible::line(&invalid.with_advice()));
+    }
+    Ok(text)
 }
 
 /// Reads the files beside a start. Their paths begin at the deepest folder that has them all. The error is a whole
 /// message.
-pub(super) fn further_files(start: &Path, further: &[PathBuf]) -> Result<Option<FurtherFiles>, String> {
+pub(super) fn further_files(
+    start: &Path,
+    further: &[PathBuf],
+    encoding: Option<Encoding>,
+) -> Result<Option<FurtherFiles>, String> {
     if further.is_empty() {
         return Ok(None);
     }
@@ -46,7 +58,7 @@ pub(super) fn further_files(start: &Path, further: &[PathBuf]) -> Result<Option<
     let mut texts = BTreeMap::new();
     // A pattern of the shell, such as *.c, may name the start again.
     for file in further.iter().filter(|file| absolute(file) != whole_start) {
-        texts.insert(path_of(file), read_text(file)?);
+        texts.insert(path_of(file), read_text(file, encoding)?);
     }
     Ok(FurtherFiles::new(Some(path_of(start)), texts))
 }

@@ -188,6 +188,8 @@ struct Story {
     attempts_used: i32,
     #[serde(skip_serializing_if = "Option::is_none")]
     problem_version: Option<i32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    newer_problem_version: Option<i32>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<Warning>,
     #[serde(rename = "where")]
@@ -205,6 +207,7 @@ async fn show(session: Session<'_>, options: &Show) -> Outcome<CommandOutput> {
         summary: journey.submission.clone().into(),
         attempts_used: journey.submission.attempts_used,
         problem_version: journey.problem.as_ref().map(|version| version.number),
+        newer_problem_version: journey.problem.as_ref().and_then(|version| version.newer_number),
         warnings: journey.warnings.clone(),
         place: current_status(&journey),
         timeline: timeline(&journey),
@@ -241,7 +244,9 @@ impl Story {
         } else if let Some((score, max_score)) = summary.score.zip(summary.max_score) {
             verdict += &format!(", score {score} of {max_score}");
         }
-        if summary.excluded_at.is_some() {
+        if summary.disqualified {
+            verdict += ", excluded: the user is disqualified";
+        } else if summary.excluded_at.is_some() {
             verdict += &format!(", excluded: {}", summary.exclusion_reason.as_deref().unwrap_or("no reason given"));
         }
         let next_at = place.next_at.map(|at| format!(" (at the latest {})", time(at))).unwrap_or_default();
@@ -249,14 +254,19 @@ impl Story {
         let problem = conditions::named(&summary.problem_id, summary.problem_name.as_deref());
         let version = self.problem_version.map(|number| format!(" in version {number}")).unwrap_or_default();
         let external_id = summary.external_id.as_ref().map(|id| format!("external id {id}"));
+        let language = summary.language.as_ref().map(|name| format!(", language {name}")).unwrap_or_default();
         let facts = [
             ("submission", conditions::named(&summary.id.to_string(), external_id.as_deref())),
-            ("of", format!("user {user}, problem {problem}{version}, lane {}", summary.lane)),
+            ("of", format!("user {user}, problem {problem}{version}, lane {}{language}", summary.lane)),
             ("state", format!("{}, generation {}, verdict {verdict}", summary.state, summary.generation)),
             ("where", place.holder.to_string()),
             ("next", format!("{}{next_at}", place.next)),
         ];
         let warnings = self.warnings.iter().map(|warning| ("warning", format!("{} {}", warning.path, warning.message)));
+        let changed = self.newer_problem_version.filter(|_| summary.verdict.is_some()).map(|number| {
+            ("warning", format!("The problem has changed since this verdict. Its current version is {number}."))
+        });
+        let warnings = changed.into_iter().chain(warnings);
         let sent = self.webhooks.iter().map(|webhook| ("webhook", webhooks::of_submission(webhook)));
         let facts: Vec<Vec<String>> =
             facts.into_iter().chain(sent).chain(warnings).map(|(name, value)| vec![name.to_owned(), value]).collect();

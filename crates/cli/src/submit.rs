@@ -2,15 +2,16 @@
 
 use std::path::{Path, PathBuf};
 
-use clap::Args;
 use clap::error::ErrorKind;
+use clap::{ArgAction, Args};
 use judge_relay_base::visible;
-use judge_relay_grading::download::file_types::{Extensions, is_archive};
+use judge_relay_grading::download::file_types::{Extensions, has_zip_extension, is_archive};
 use judge_relay_grading::download::platforms::Platform;
-use judge_relay_grading::download::zips::is_zip;
 use judge_relay_grading::feedback::is_zipped;
 use judge_relay_grading::hand_ins::pattern::Pattern;
 use judge_relay_grading::output_file::{are_separate, has_place};
+use judge_relay_grading_operations::Origin;
+use judge_relay_judging::encoding::Encoding;
 use judge_relay_operations::delivery::lanes;
 use judge_relay_operations::delivery::submissions::body::read_submission;
 use judge_relay_operations::delivery::submissions::from_file::{self, Template, language_of, parse_option};
@@ -34,7 +35,7 @@ pub(super) struct Arguments {
     ///
     /// With --problem, you can also pass a folder that contains one file, subfolder or zip per user, each named after
     /// the user's ID. The command then submits any new or changed programs, waits for their verdicts and prints the
-    /// results. With --platform or --pattern, you can also pass a zip of all the hand-ins.
+    /// results. A zip of such a folder works too, and so does a download from Moodle, Canvas or Blackboard.
     pub(super) file: PathBuf,
     /// The program's additional files, such as modules, headers and data. FILE is then the main file.
     #[arg(value_name = "FURTHER_FILE", requires = "user")]
@@ -65,11 +66,12 @@ pub(super) struct Arguments {
     /// Scale the problem's points to the assignment's maximum in --gradebook.
     #[arg(long, requires = "gradebook")]
     pub(super) scale: bool,
-    /// Fill in only the empty cells of --gradebook, which preserves any grades that you've changed by hand.
-    #[arg(long, requires = "gradebook")]
+    /// Keep the grades in --gradebook that you've entered or changed by hand. Set this to false to overwrite them.
+    #[arg(long, value_name = "BOOL", requires = "gradebook", action = ArgAction::Set, default_value_t = true)]
+    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     pub(super) keep_grades: bool,
-    /// When submitting a folder, give out the zeros that would otherwise be withheld because the problem itself might
-    /// be at fault.
+    /// When submitting a folder, confirm that the problem is right although it isn't proven. This releases the withheld
+    /// grades.
     #[arg(long, requires = "problem", conflicts_with = "user")]
     pub(super) write_zeros: bool,
     /// When submitting a folder, first rejudge the submissions in the course or contest that were judged with an older
@@ -94,6 +96,10 @@ pub(super) struct Arguments {
     /// create a zip that you can upload to Moodle or Canvas, use a name that ends in .zip.
     #[arg(long, value_name = "FOLDER_OR_ZIP", requires = "problem", conflicts_with = "user")]
     pub(super) feedback: Option<PathBuf>,
+    /// The encoding of any files that aren't valid UTF-8, such as gbk or windows-1252. It also applies to the gradebook
+    /// and to the file names in zips.
+    #[arg(long, requires = "problem")]
+    pub(super) encoding: Option<Encoding>,
     /// The program's language. By default, it's detected from the file extension.
     #[arg(long, requires = "problem")]
     language: Option<String>,
@@ -120,7 +126,16 @@ pub(super) struct Arguments {
 impl Arguments {
     /// Whether FILE has the programs of many users.
     pub(super) fn has_hand_ins(&self) -> bool {
-        self.file.is_dir() || (self.has_pattern() && is_zip(&self.file) && self.file.is_file())
+        let is_for_class = self.has_pattern() || (self.problem.is_some() && self.user.is_none());
+        self.file.is_dir() || (is_for_class && has_zip_extension(&self.file) && self.file.is_file())
+    }
+
+    pub(super) fn origin(&self) -> Origin {
+        match self.platform {
+            Some(platform) => Origin::Platform(platform),
+            None if self.pattern.is_none() && self.file.is_file() => Origin::AnyPlatform,
+            None => Origin::Teacher,
+        }
     }
 
     /// Whether the teacher's pattern or a platform's finds the users.
@@ -182,7 +197,9 @@ impl Arguments {
         let shown = visible::line(&self.file.to_string_lossy());
         match self.file.metadata() {
             Err(error) if self.file != Path::new("-") => format!("{shown} cannot be read: {error}; check the path"),
-            _ if is_zip(&self.file) => format!("{shown} is a zip; pass --platform, or unpack it and pass the folder"),
+            _ if has_zip_extension(&self.file) => {
+                format!("{shown} is a zip; to grade a whole class, pass --problem without --user")
+            }
             _ if is_archive(&self.file) => format!("{shown} is an archive; unpack it, and pass the folder"),
             _ if self.platform.is_some() => format!("{shown} is a single file, but --platform needs a zip or a folder"),
             _ if self.pattern.is_some() => format!("{shown} is a single file, but --pattern needs a folder"),
@@ -195,8 +212,8 @@ impl Arguments {
     fn body_of_files(&self, extensions: &Extensions) -> Result<String, String> {
         let file = &self.file;
         if self.problem.is_some() {
-            let further = source_file::further_files(file, &self.further)?;
-            let text = source_file::read_text(file)?;
+            let further = source_file::further_files(file, &self.further, self.encoding)?;
+            let text = source_file::read_text(file, self.encoding)?;
             return self.template().body(file, &text, further.as_ref(), self.user.as_deref(), extensions);
         }
         let shown = file.display();

@@ -150,7 +150,7 @@ async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
         Verb::Set { name, options } => {
             let Options { shared_controls, expires_at, no_expiry } = *options;
             let expires_at = Nullable((no_expiry || expires_at.is_some()).then_some(expires_at));
-            let input = TokenSettings { shared_controls, expires_at }.into();
+            let input = TokenSettings { shared_controls, expires_at, expected: None }.into();
             let token = tokens::set(session, AUTHORITY, name, input).await.map_err(|error| missing(error, name))?;
             CommandOutput::of(&token, described(&token), true)
         }

@@ -176,7 +176,7 @@ impl Settings {
         let event_types =
             self.event_types.as_ref().map(|names| names.iter().map(|name| name.trim().to_owned()).collect());
         let concurrency_max = self.concurrency_max.map(|Cap(max)| max);
-        WebhookSettings { url: self.url.clone(), event_types, details: self.details, concurrency_max }
+        WebhookSettings { url: self.url.clone(), event_types, details: self.details, concurrency_max, expected: None }
     }
 }
 
@@ -206,7 +206,7 @@ async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
         Verb::List => list(&endpoints::list(session.pool, Some(session.tenant)).await?),
         Verb::Show(Name { name }) => show(&webhooks::find(session, name).await?),
         Verb::Create(given) => {
-            let WebhookSettings { url, event_types, details, concurrency_max } = given.settings();
+            let WebhookSettings { url, event_types, details, concurrency_max, .. } = given.settings();
             let (name, url) = (given.endpoint.name.clone(), url.unwrap_or_default());
             let new = NewWebhook { name, url, event_types, details, concurrency_max: concurrency_max.flatten() };
             show(&webhooks::create(session, &policy()?, new.into()).await?)
@@ -282,11 +282,11 @@ async fn change_all(
     selection: &Selection,
     dry_run: bool,
 ) -> Outcome<RepeatedDeliveries> {
-    let mut total = RepeatedDeliveries { count: 0, next: Some(0) };
+    let mut total = RepeatedDeliveries { count: 0, next: Some(0), selection: None };
     while total.next.is_some() {
         let command = WebhookRepeat { selection: selection.filter(), dry_run: Some(dry_run), after: total.next };
         let batch = webhooks::change_deliveries(session, &selection.endpoint.name, change, command.into()).await?;
-        total = RepeatedDeliveries { count: total.count + batch.count, next: batch.next };
+        total = RepeatedDeliveries { count: total.count + batch.count, next: batch.next, selection: None };
     }
     Ok(total)
 }

@@ -15,7 +15,7 @@ use hyper::Method;
 use hyper::header::{DATE, HeaderMap, RETRY_AFTER};
 use judge_relay_config::Config;
 use judge_relay_http_client::{ExchangeError, HttpClient, read_whole, send, trusted_client, trusted_client_at};
-use judge_relay_judging::job::{self, Callbacks, FEATURES_HEADER, Feature, Features, Job, Origin};
+use judge_relay_judging::job::{self, Callbacks, Job, Origin};
 use judge_relay_protocol::controller::answer::{Answer, Forbidden, Latency, RequestFault, Response};
 use judge_relay_protocol::controller::judge::JudgeKind;
 use judge_relay_protocol::controller::refusal::{REFUSAL_HEADER, RefusalCode};
@@ -50,7 +50,7 @@ const CHECK_BODY: &str = "{}";
 pub enum Request {
     /// heng's request as canonical text, without callback URLs.
     Heng { text: String, callbacks: Callbacks, origin: Origin },
-    /// Only for a judge with [`Feature::Jobs`].
+    /// Only for `judge-relay judger`.
     Job(Box<Job>),
 }
 
@@ -65,7 +65,6 @@ pub struct Controller {
     clock_offset_ms: Rc<Cell<Option<i64>>>,
     latency: Rc<Cell<Latency>>,
     judge: Rc<Cell<Option<JudgeKind>>>,
-    features: Rc<RefCell<Option<Features>>>,
 }
 
 struct Connections {
@@ -102,7 +101,6 @@ impl Controller {
             clock_offset_ms: Rc::default(),
             latency: Rc::default(),
             judge: Rc::default(),
-            features: Rc::default(),
         }
     }
 
@@ -135,11 +133,6 @@ impl Controller {
     /// The judge that responds. `None` before its first response.
     pub fn judge(&self) -> Option<JudgeKind> {
         self.judge.get()
-    }
-
-    /// The features that the judge named last; `None` before its first answer.
-    pub fn features(&self) -> Option<Features> {
-        self.features.borrow().clone()
     }
 
     /// How many POSTs may be in progress now.
@@ -180,7 +173,7 @@ impl Controller {
     }
 
     fn heng_target(&self, origin: &Origin) -> String {
-        let is_judger = self.features.borrow().as_ref().map(|features| features.has(Feature::Jobs));
+        let is_judger = self.judge().map(|judge| judge == JudgeKind::Judger);
         // A judge that hasn't responded yet may be our judger, which trusts the URLs of a job without a tenant.
         if !is_judger.unwrap_or_else(|| !is_trusted(&origin.tenant)) {
             return JUDGES.to_owned();
@@ -195,7 +188,7 @@ impl Controller {
         format!("{JUDGES}?{query}")
     }
 
-    /// Ends a job of a judge with [`Feature::Jobs`]. The error is a message for operators.
+    /// Ends a job of `judge-relay judger`. The error is a message for operators.
     pub async fn withdraw(&self, judge_id: JudgeId) -> Result<(), String> {
         let route = format!("{}/{}", job::ROUTE, judge_id.0);
         let answer = self.request(&self.config.controller.credentials, Method::DELETE, &route, "").await;
@@ -326,7 +319,6 @@ impl Controller {
         // Other answers may come from a proxy while the judger is down.
         if judge == JudgeKind::Judger || matches!(status, 201 | 400) {
             self.judge.set(Some(judge));
-            self.features.replace(Some(features_of(response.headers())));
         }
         let read = read_whole(response.into_body(), ANSWER_BYTES_MAX, config.timeout);
         let body = match status {
@@ -367,10 +359,6 @@ fn storable(text: &[u8]) -> String {
         .take(ANSWER_KEPT_MAX)
         .map(|c| if c == '\0' { '\u{fffd}' } else { c })
         .collect()
-}
-
-fn features_of(headers: &HeaderMap) -> Features {
-    Features::from_header(headers.get(FEATURES_HEADER).and_then(|value| value.to_str().ok()).unwrap_or_default())
 }
 
 fn retry_after(headers: &HeaderMap) -> Option<Duration> {

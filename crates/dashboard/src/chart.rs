@@ -115,8 +115,7 @@ impl Timeline<'_> {
                 (Some(value), Unit::Milliseconds) => line(&one.name, &duration(reader, value)),
             }));
             for marker in self.markers.iter().rev().filter(|marker| (point.from..end).contains(&marker.at)) {
-                lines
-                    .push(line(context.label(looks(marker.kind).1), marker.reason.as_ref().unwrap_or(&marker.subject)));
+                lines.push(line(context.label(looks(marker.kind).1), &marker.name));
             }
             serde_json::Value::from(lines)
         };

@@ -117,13 +117,7 @@ impl PageContext {
 
     /// The same for another tenant than this page's, if one is given.
     pub(super) fn to_tenant(&self, tenant: Option<&str>, address: &str) -> String {
-        let mut address = format!("{}{address}", root(&self.page));
-        if let Some(tenant) = tenant.or(self.tenant.as_deref()) {
-            let sign = if address.contains('?') { '&' } else { '?' };
-            address.push(sign);
-            address.push_str(&Serializer::new(String::new()).append_pair("tenant", tenant).finish());
-        }
-        address
+        link(&self.page, address, tenant.or(self.tenant.as_deref()))
     }
 
     /// A relative link to a route of the API.
@@ -162,6 +156,22 @@ pub(super) fn root(page: &str) -> String {
         0 => "./".to_owned(),
         depth => "../".repeat(depth),
     }
+}
+
+/// The relative link from a page to an address below `/dashboard/`, for this tenant if one is given.
+pub(super) fn link(page: &str, address: &str, tenant: Option<&str>) -> String {
+    let mut address = format!("{}{address}", root(page));
+    if let Some(tenant) = tenant {
+        let sign = if address.contains('?') { '&' } else { '?' };
+        address.push(sign);
+        address.push_str(&Serializer::new(String::new()).append_pair("tenant", tenant).finish());
+    }
+    address
+}
+
+/// The address of a page with its query, which may be empty.
+pub(super) fn with_query(page: &str, query: &str) -> String {
+    if query.is_empty() { page.to_owned() } else { format!("{page}?{query}") }
 }
 
 /// Lets all queries of a page share the timeout of one API call.

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 
-/// One page of a list: the one that the parameters `after` and `limit` name.
+/// One page of a list: the one that the context's query names.
 pub(crate) struct Sheet {
     /// The file's name without `.csv`.
     pub(crate) name: &'static str,

@@ -14,8 +14,8 @@ use crate::context::PageContext;
 use crate::csv::Sheet;
 use crate::pages;
 
-/// The largest page that lists allow.
-const PAGE_SIZE: &str = "200";
+/// Large enough that the statements cost little besides their rows, and small enough for the timeout of a list.
+const PAGE_SIZE: i64 = 1_000;
 
 /// Whether a request asks for the download.
 pub(crate) fn is_requested(request: &HttpRequest) -> bool {
@@ -44,10 +44,9 @@ async fn sheet_after(context: &mut PageContext, after: Option<&str>) -> Result<S
     let is_filter = |name: &str| !matches!(name, "format" | "limit" | "after");
     context.query_text = Serializer::new(String::new())
         .extend_pairs(parse(context.query_text.as_bytes()).filter(|(name, _)| is_filter(name)))
-        .append_pair("limit", PAGE_SIZE)
         .extend_pairs(after.map(|after| ("after", after)))
         .finish();
-    context.query = Query::parse(&context.query_text);
+    context.query = Query::parse(&context.query_text).with_default_page_size(PAGE_SIZE);
     context.api.searches.run(&context.api, Box::pin(pages::sheet(context))).await
 }
 

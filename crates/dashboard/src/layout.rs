@@ -12,13 +12,14 @@ use maud::{DOCTYPE, Markup, html};
 use url::form_urlencoded::byte_serialize;
 
 use super::assets::address;
-use super::context::{PageContext, root};
+use super::context::{PageContext, root, with_query};
 use super::counts::Counts;
 use super::labels::{Label as L, Language, script_labels};
 use super::manual;
 use super::navigation::{self, icon};
 use super::parts::verbatim;
 use super::preferences::Preferences;
+use super::tenants::Tenants;
 
 /// The content security policy: no inline code, no other origins, no framing.
 pub(super) const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
@@ -80,7 +81,7 @@ fn head(preferences: Preferences, page: &str, title: &str) -> Markup {
 }
 
 /// The full document for a signed-in user. The wall screen has no navigation.
-pub(super) fn document(context: &PageContext, page: &Page, counts: &Counts) -> Markup {
+pub(super) fn document(context: &PageContext, page: &Page, counts: &Counts, tenants: &Tenants) -> Markup {
     let (preferences, is_wall) = (context.preferences, context.page == "wall");
     html! {
         (DOCTYPE)
@@ -108,12 +109,13 @@ pub(super) fn document(context: &PageContext, page: &Page, counts: &Counts) -> M
                 }
                 @if !is_wall {
                     aside.side #menu popover aria-label=(context.label(L::Menu)) {
-                        (navigation::links(context, counts)) (account(context))
+                        (navigation::links(context, counts)) (account(context, tenants))
                     }
                 }
                 div.work {
+                    (tenants.warning(context))
                     main #main tabindex="-1" data-live=[page.is_live.then_some("")] { (page.body) }
-                    @if !is_wall { (foot(preferences, &context.page, &context.query_text)) }
+                    @if !is_wall { (foot(preferences, &context.page, &here(context))) }
                 }
                 div #outdated role="alert" {}
                 div #said role="status" {}
@@ -125,7 +127,7 @@ pub(super) fn document(context: &PageContext, page: &Page, counts: &Counts) -> M
 /// How fresh the page is, and the time zone.
 fn status(context: &PageContext, page: &Page) -> Markup {
     let preferences = context.preferences;
-    let settings = context.to(&format!("settings?back={}", encoded(&context.page, &context.query_text)));
+    let settings = context.to(&format!("settings?back={}", encoded(&here(context))));
     html! {
         p.live #live data-state=(if page.is_live { "on" } else { "still" }) {
             @if page.is_live { (context.label(L::Live)) } @else { (context.named(L::LoadedAt, &preferences.time_as(context.now, "%H:%M:%S"))) }
@@ -136,26 +138,22 @@ fn status(context: &PageContext, page: &Page) -> Markup {
     }
 }
 
-fn account(context: &PageContext) -> Markup {
+fn account(context: &PageContext, tenants: &Tenants) -> Markup {
     html! {
         div.account {
             div.who { b { (verbatim(&context.caller.name)) } span { (context.message(context.caller.role.as_str())) " · " (verbatim(&context.caller.tenant)) } }
-            @if context.caller.is_environment_admin {
-                form method="get" {
-                    label { span.quiet { (context.label(L::Tenant)) } input name="tenant" value=(context.caller.tenant) maxlength="128"; }
-                }
-            }
+            (tenants.chooser(context))
             form method="post" action={ (root(&context.page)) "sign-out" } {
-                input type="hidden" name="form" value=(context.form_token);
-                button.plain { (context.label(L::SignOut)) }
+                button.plain data-command=(context.label(L::Actions)) { (context.label(L::SignOut)) }
             }
         }
     }
 }
 
-/// The document for signing in, and for errors that leave no reader or no database for the menu.
-pub(super) fn plain(preferences: &Preferences, page: &str, body: &Markup) -> Markup {
-    without_menu(preferences, page, preferences.label(L::DashboardTitle), body)
+/// The document for signing in, and for errors that leave no reader or no database for the menu. Choosing a
+/// language or a theme leads `back` to that address.
+pub(super) fn plain(preferences: &Preferences, page: &str, back: &str, body: &Markup) -> Markup {
+    without_menu(preferences, page, back, preferences.label(L::DashboardTitle), body)
 }
 
 /// The document for a page of the manual, which is only in English.
@@ -167,28 +165,31 @@ pub(super) fn manual(preferences: &Preferences, page: &str, title: &str, content
         }
         article.sheet.manual lang="en" { (content) }
     };
-    without_menu(preferences, page, title, &body)
+    without_menu(preferences, page, page, title, &body)
 }
 
-fn without_menu(preferences: &Preferences, page: &str, title: &str, body: &Markup) -> Markup {
+fn without_menu(preferences: &Preferences, page: &str, back: &str, title: &str, body: &Markup) -> Markup {
     html! {
         (DOCTYPE)
         html lang=(preferences.language.word()) data-colours=[preferences.colours] {
             (head(*preferences, page, title))
-            body { div.alone { main #main { (body) } (foot(*preferences, page, "")) } }
+            body { div.alone { main #main { (body) } (foot(*preferences, page, back)) } }
         }
     }
 }
 
-/// The page and its query, encoded as the value of a parameter.
-fn encoded(page: &str, query: &str) -> String {
-    let sign = if query.is_empty() { "" } else { "?" };
-    byte_serialize(format!("{page}{sign}{query}").as_bytes()).collect()
+fn here(context: &PageContext) -> String {
+    with_query(&context.page, &context.query_text)
 }
 
-fn foot(preferences: Preferences, page: &str, query: &str) -> Markup {
-    let here = encoded(page, query);
-    let to = |choice: &str| format!("{}look?{choice}&to={here}", root(page));
+/// An address, encoded as the value of a parameter.
+fn encoded(address: &str) -> String {
+    byte_serialize(address.as_bytes()).collect()
+}
+
+fn foot(preferences: Preferences, page: &str, back: &str) -> Markup {
+    let back = encoded(back);
+    let to = |choice: &str| format!("{}look?{choice}&to={back}", root(page));
     html! {
         footer {
             span translate="no" { "judge-relay " (judge_relay_base::version::get()) }

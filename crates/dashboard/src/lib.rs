@@ -21,19 +21,23 @@ mod phrases;
 mod preferences;
 mod session;
 mod sign_in;
+mod tenants;
 mod translations;
 mod zone;
 
+use actix_web::http::StatusCode;
 use actix_web::http::header::{ACCEPT, LOCATION};
 use actix_web::middleware::from_fn;
 use actix_web::{HttpRequest, HttpResponse, Scope, web};
 use judge_relay_api::error::ApiError;
+use judge_relay_api::query::Query;
 use judge_relay_api::{Api, listing, routes};
 
-use self::context::{PageContext, in_time};
+use self::context::{PageContext, in_time, link, with_query};
 use self::counts::Counts;
 use self::layout::html_response;
 pub use self::panels::Panels;
+use self::tenants::Tenants;
 
 /// Mounts the pages, their assets, and the API for their buttons. They need the data of `judge_relay_api::configure`.
 pub fn configure(config: &mut web::ServiceConfig, panels: web::Data<Panels>) {
@@ -70,8 +74,12 @@ fn pages_and_actions() -> Scope<
 }
 
 /// Not permanent, because a browser would remember that for whatever uses the port later.
+fn redirect(to: &str) -> HttpResponse {
+    HttpResponse::Found().insert_header((LOCATION, to)).finish()
+}
+
 async fn to_the_dashboard() -> HttpResponse {
-    HttpResponse::Found().insert_header((LOCATION, "dashboard/")).finish()
+    redirect("dashboard/")
 }
 
 /// Relative links need the slash.
@@ -92,6 +100,12 @@ async fn show(api: web::Data<Api>, request: HttpRequest) -> HttpResponse {
     if follows {
         return live::follow(api, request, page).await;
     }
+    match &*page {
+        // This address stays in the browser after a wrong token.
+        "sign-in" => return redirect("./"),
+        "manual" => return redirect(&manual::address(&page, manual::INDEX)),
+        _ => {}
+    }
     if session::lost_its_cookie_on_the_way(&request) {
         return html_response(HttpResponse::Ok(), layout::reload_page().into_string());
     }
@@ -102,10 +116,7 @@ async fn show(api: web::Data<Api>, request: HttpRequest) -> HttpResponse {
     } else if page == "places" {
         palette::places(&api, &request).await
     } else {
-        let rendered = rendered(&api, &request, &page).await;
-        rendered.map(|Rendered { context, page, counts }| {
-            html_response(HttpResponse::build(page.status), layout::document(&context, &page, &counts).into_string())
-        })
+        whole_page(&api, &request, &page).await
     };
     match response {
         Ok(response) => response,
@@ -114,13 +125,23 @@ async fn show(api: web::Data<Api>, request: HttpRequest) -> HttpResponse {
     }
 }
 
+async fn whole_page(api: &web::Data<Api>, request: &HttpRequest, page: &str) -> Result<HttpResponse, ApiError> {
+    let Rendered { context, page, counts } = rendered(api, request, page).await?;
+    let document = layout::document(&context, &page, &counts, &Tenants::read(&context).await);
+    Ok(html_response(HttpResponse::build(page.status), document.into_string()))
+}
+
 async fn choose_preferences(request: HttpRequest) -> HttpResponse {
     preferences::choose(&request).unwrap_or_else(|error| error_page(&request, "", &error))
 }
 
 fn error_page(request: &HttpRequest, page: &str, error: &ApiError) -> HttpResponse {
     let preferences = preferences::Preferences::of(request);
-    let document = layout::plain(&preferences, page, &pages::problem(&preferences, page, error));
+    // The Overview link keeps the tenant, unless that may be what was rejected.
+    let query = Query::parse(request.query_string());
+    let tenant = query.single("tenant").ok().flatten().filter(|_| error.status() != StatusCode::FORBIDDEN);
+    let problem = pages::problem(&preferences, page, &link(page, "", tenant), error);
+    let document = layout::plain(&preferences, page, &with_query(page, request.query_string()), &problem);
     html_response(HttpResponse::build(error.status()), document.into_string())
 }
 

@@ -11,6 +11,7 @@ use judge_relay_api::auth::{Permission, caller};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::limits::live::LiveSlot;
 
+use super::context::root;
 use super::preferences::Preferences;
 use super::{Api, Rendered, pages, rendered};
 
@@ -59,7 +60,8 @@ impl Reader {
             () = tokio::time::sleep_until(self.next_look.into()) => {}
         }
         let (name, body) = match rendered(&self.api, &self.request, &self.page).await {
-            Ok(Rendered { page, .. }) if page.body.0 == self.last => ("unchanged", None),
+            // `unchanged` says that the page is current, so an error is sent every time.
+            Ok(Rendered { page, .. }) if page.status.is_success() && page.body.0 == self.last => ("unchanged", None),
             Ok(Rendered { page, .. }) => {
                 self.last.clone_from(&page.body.0);
                 ("page", Some(page.body))
@@ -67,7 +69,8 @@ impl Reader {
             Err(ApiError::Unauthenticated) => return Some((event("signed-out", ""), None)),
             Err(error) => {
                 self.last.clear();
-                ("page", Some(pages::problem(&Preferences::of(&self.request), &self.page, &error)))
+                let preferences = Preferences::of(&self.request);
+                ("page", Some(pages::problem(&preferences, &self.page, &root(&self.page), &error)))
             }
         };
         self.next_look = Instant::now() + EVERY;

@@ -18,6 +18,7 @@ use super::preferences::Preferences;
 const CATALOGUES: &[&str] = &[
     // Values of enums and names of fields.
     include_str!("translations/words.tsv"),
+    include_str!("translations/administration.tsv"),
     include_str!("translations/cutover.tsv"),
     include_str!("translations/grading.tsv"),
     include_str!("translations/messages.tsv"),
@@ -119,14 +120,17 @@ impl Preferences {
         translated(text, self.language, 0).unwrap_or_else(|| text.to_owned())
     }
 
-    /// The originals whose translation contains this text, so that a search finds what the reader sees.
-    pub(super) fn originals_of(self, text: &str) -> Vec<String> {
-        let text = text.to_lowercase();
-        let has_text = |wording: &str| !text.is_empty() && wording.to_lowercase().contains(&text);
-        let found = ENTRIES
-            .iter()
-            .filter(|entry| entry.values.is_empty() && entry.wording(self.language).is_some_and(has_text));
-        found.map(|entry| entry.prefix.to_owned()).collect()
+    /// The wordings that contain a word of this text, so that a search finds what the reader sees. Each key is the
+    /// original, with `%` for its values.
+    pub(super) fn wordings_with(self, text: &str) -> BTreeMap<String, String> {
+        let text = text.to_lowercase().replace(['"', '“', '”'], " ");
+        let found = |entry: &Entry| {
+            let pieces = entry.wording(self.language)?.split(['{', '}']).step_by(2);
+            let wording = pieces.collect::<Vec<_>>().join(" ").to_lowercase();
+            let pattern = || entry.values.iter().fold(entry.prefix.to_owned(), |start, (_, after)| start + "%" + after);
+            text.split_whitespace().any(|word| wording.contains(word)).then(|| (pattern(), wording))
+        };
+        ENTRIES.iter().filter_map(found).collect()
     }
 
     /// The value of an enum or the name of a field, such as `wrong_answer`, in the reader's language.

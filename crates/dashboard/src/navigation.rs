@@ -26,10 +26,10 @@ const GROUPS: [(L, &[MenuLink]); 2] = [
     (
         L::GroupSystem,
         &[
-            ("lanes", L::Lanes, ReadStatus, "docs/operating/fair-order.md"),
+            ("lanes", L::Lanes, ReadStatus, "docs/operating/fair-order.md#change-the-priorities"),
             ("charts", L::Charts, ReadStatus, "docs/operating/monitoring.md#statistics"),
-            ("actors", L::Actors, ReadStatus, "actors.md"),
-            ("relay", L::Relay, ReadStatus, "actors.md"),
+            ("actors", L::Actors, ReadStatus, "docs/guides/dashboard.md#check-the-actors"),
+            ("relay", L::Relay, ReadStatus, "docs/guides/dashboard.md#look-into-the-outbox-and-streams"),
             ("quarantine", L::Quarantine, ReadStatus, "docs/operating/operations.md#clear-the-quarantine"),
             ("replays", L::EventReplays, ReadStatus, "docs/operating/operations.md#replay-events"),
         ],
@@ -37,12 +37,21 @@ const GROUPS: [(L, &[MenuLink]); 2] = [
     (
         L::GroupAdministration,
         &[
+            ("disqualifications", L::Disqualifications, ReadStatus, "docs/operating/operations.md#disqualify-a-user"),
             ("tokens", L::Tokens, ManageTokens, "docs/reference/security.md"),
             ("webhooks", L::Webhooks, ManageTokens, "docs/guides/webhooks.md"),
             ("audit", L::Audit, ReadStatus, "docs/operating/operations.md#see-who-did-what"),
-            ("cutover", L::Cutover, ReadStatus, "docs/guides/cutover.md"),
+            ("cutover", L::Cutover, ReadStatus, "docs/guides/cutover.md#the-cutover-page"),
         ],
     ),
+];
+
+/// The forms that the command palette opens from any page: the page, the form's ID and its title.
+const FORMS: [(&str, &str, L); 4] = [
+    ("problems", "upload", L::UploadProblem),
+    ("rejudges", "new", L::NewRejudge),
+    ("tokens", "new", L::NewToken),
+    ("webhooks", "new", L::NewEndpoint),
 ];
 
 const DASHBOARD_GUIDE: &str = "docs/guides/dashboard.md";
@@ -63,6 +72,7 @@ pub(super) fn help(context: &PageContext) -> &'static str {
     match context.page.split_once('/') {
         Some(("submissions", _)) => "docs/guides/explanations.md",
         Some(("runs", _)) => "docs/guides/runs.md",
+        None if context.page == "settings" => "docs/guides/dashboard.md#change-the-display",
         _ => link_of(&context.page).map_or(DASHBOARD_GUIDE, |(.., help)| help),
     }
 }
@@ -86,6 +96,12 @@ pub(super) fn links(context: &PageContext, counts: &Counts) -> Markup {
                 summary { (context.label(group)) } (list(group, links))
             } }
         }
+        // On a form's own page, the palette offers its button instead.
+        @for (page, id, title) in FORMS { @if context.may_operate() && may_open(context, page) && context.page != page {
+            a hidden href={ (context.to(page)) "#" (id) } data-command=(context.label(L::Actions)) {
+                (context.label(title))
+            }
+        } }
     }
 }
 
@@ -104,6 +120,7 @@ pub(super) fn icon(name: &str) -> Markup {
         "wall" => "M1.5 2.5h13V11h-13zM5 14h6M8 11v3",
         "dead-letters" => "M2 3.5h12v9H2zM2 4l6 5 6-5",
         "quarantine" => "M8 2l6.5 11.5h-13zM8 6.5V9M8 11.2v.1",
+        "disqualifications" => "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2zM4 4l8 8",
         "replays" => "M3 3v10M13 3v10L6 8z",
         "actors" => "M2 2.5h12v4H2zM2 9.5h12v4H2z",
         "relay" => "M2 9v4.5h12V9M8 10V2M5 5l3-3 3 3",

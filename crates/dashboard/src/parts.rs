@@ -9,8 +9,10 @@ pub(super) use judge_relay_operations::common::phrase::number;
 use judge_relay_operations::problems::report;
 use judge_relay_operations::reports::status::StatusText;
 use judge_relay_protocol::Verdict;
+use judge_relay_protocol::histogram::Percentile;
 use judge_relay_store::reports::selection::Count;
 use maud::{Markup, html};
+use serde_json::Value;
 
 use super::context::PageContext;
 use super::labels::{Label as L, fill};
@@ -51,14 +53,22 @@ pub(super) fn span(preferences: Preferences, length: TimeDelta) -> String {
     preferences.phrase(&Phrase::span(length))
 }
 
-/// A measured duration in a suitable unit.
+/// A time that the percentile doesn't exceed: the end of its bin.
+pub(super) fn upper_bound(preferences: Preferences, percentile: Percentile) -> String {
+    duration(preferences, percentile.to_ms.unwrap_or(percentile.from_ms))
+}
+
+/// A measured duration in a suitable unit, rounded up.
 pub(super) fn duration(preferences: Preferences, ms: f64) -> String {
-    match ms {
-        ..10.0 => format!("{ms:.1} ms"),
-        ..1_000.0 => format!("{ms:.0} ms"),
-        ..60_000.0 => fill(preferences.text(StatusText::Seconds), &[&format!("{:.1}", ms / 1_000.0)]),
-        _ => span(preferences, TimeDelta::seconds((ms / 1_000.0) as i64)),
-    }
+    let in_units_of = |unit_ms: f64| format!("{:.1}", (ms / unit_ms * 10.0).ceil() / 10.0);
+    let (unit, unit_ms) = match ms {
+        ..10.0 => return format!("{} ms", in_units_of(1.0)),
+        ..1_000.0 => return format!("{} ms", ms.ceil()),
+        ..120_000.0 => (StatusText::Seconds, 1_000.0),
+        ..7_200_000.0 => (StatusText::Minutes, 60_000.0),
+        _ => (StatusText::Hours, 3_600_000.0),
+    };
+    fill(preferences.text(unit), &[&in_units_of(unit_ms)])
 }
 
 /// A rate. Only a small one has decimals.
@@ -128,6 +138,18 @@ pub(super) fn copyable(context: &PageContext, value: &str) -> Markup {
 /// Keeps the selected tenant when a filter form is sent.
 pub(super) fn tenant_field(context: &PageContext) -> Markup {
     html! { @if !context.given("tenant").is_empty() { input type="hidden" name="tenant" value=(context.given("tenant")); } }
+}
+
+/// The fields from which the script builds `value` at this path of a request's body.
+pub(super) fn hidden_fields(path: &str, value: &Value) -> Markup {
+    match value {
+        Value::Null => html! {},
+        Value::Object(fields) => html! {
+            @for (name, field) in fields { (hidden_fields(&format!("{path}.{name}"), field)) }
+        },
+        Value::String(text) => html! { input type="hidden" name=(path) value=(text) data-kind="verbatim"; },
+        other => html! { input type="hidden" name=(path) value=(other) data-kind="json"; },
+    }
 }
 
 /// A button that calls the API. Only operators see it.
@@ -260,7 +282,8 @@ pub(super) fn time_field(context: &PageContext, name: &str, label: L) -> Markup 
     html! { label.time { (with_zone(context, label)) input type="datetime-local" name=(name) data-kind="time" max="9998-12-31T23:59"; } }
 }
 
-fn with_zone(context: &PageContext, label: L) -> Markup {
+/// The label of a time field.
+pub(super) fn with_zone(context: &PageContext, label: L) -> Markup {
     html! { span { (context.label(label)) " (" (verbatim(context.preferences.zone.name())) ")" } }
 }
 
@@ -304,6 +327,15 @@ mod tests {
             ["5 s ago", "119 s ago", "5 min ago", "2 h ago", "2 d ago"]
         );
         assert_eq!(describe(600), "in 10 min");
+    }
+
+    #[test]
+    fn a_percentile_is_never_rounded_down() {
+        let describe = |to: f64| upper_bound(LOOK, Percentile { ms: to * 0.9, from_ms: to * 0.8, to_ms: Some(to) });
+        assert_eq!(
+            [1.41, 215.3, 1_024.0, 159_000.5, 7_300_000.0].map(describe),
+            ["1.5 ms", "216 ms", "1.1 s", "2.7 min", "2.1 h"]
+        );
     }
 
     #[test]

@@ -18,6 +18,7 @@ use serde::Deserialize;
 use sha2::Sha256;
 use subtle::ConstantTimeEq;
 
+use super::context::with_query;
 use super::labels::Label as L;
 use super::layout::{self, html_response};
 use super::preferences::{Preferences, cookie, return_path};
@@ -139,16 +140,15 @@ fn session_cookie(api: &Api, request: &HttpRequest, value: &str, more: &str) -> 
     format!("{SESSION}={value}; HttpOnly; SameSite=Strict{secure}{more}")
 }
 
-/// What the button for signing out sends.
-#[derive(Deserialize)]
-pub(super) struct SignOut {
-    form: String,
-}
-
 /// Forgets the token. It stays valid: revoke it if somebody else may have seen it.
-pub(super) async fn sign_out(api: web::Data<Api>, request: HttpRequest, form: web::Form<SignOut>) -> HttpResponse {
+///
+/// This doesn't need the CSRF token, because that of an open page is out of date once another tab has signed in.
+pub(super) async fn sign_out(api: web::Data<Api>, request: HttpRequest) -> HttpResponse {
+    if comes_from_elsewhere(&request) || has_foreign_origin(&api, &request) {
+        return super::error_page(&request, "", &ApiError::NotFromOurPages);
+    }
     let mut response = HttpResponse::SeeOther();
-    if is_form_token(&request, Some(form.form.as_bytes())) {
+    if cookie(&request, SESSION).is_some() {
         response.insert_header((SET_COOKIE, session_cookie(&api, &request, "", "; Max-Age=0")));
     }
     response.insert_header((LOCATION, "./")).finish()
@@ -158,12 +158,9 @@ pub(super) async fn sign_out(api: web::Data<Api>, request: HttpRequest, form: we
 pub(super) fn sign_in_page(request: &HttpRequest, page: &str, problem: Option<L>) -> HttpResponse {
     let preferences = Preferences::of(request);
     let is_page = request.method() != Method::POST;
-    let to = match request.query_string() {
-        query if is_page && !query.is_empty() => format!("{page}?{query}"),
-        _ => page.to_owned(),
-    };
+    let to = with_query(page, if is_page { request.query_string() } else { "" });
     // The response to the form is served at `sign-in`, directly below the dashboard, whatever the target page is.
     let at = if is_page { page } else { "" };
-    let document = layout::plain(&preferences, at, &sign_in::form(&preferences, at, &to, problem));
+    let document = layout::plain(&preferences, at, &to, &sign_in::form(&preferences, at, &to, problem));
     html_response(HttpResponse::Unauthorized(), document.into_string())
 }

@@ -9,7 +9,6 @@ use prometheus::{CounterVec, GaugeVec, Opts, Registry, TextEncoder};
 
 const PREFIX: &str = "judge_relay_judger";
 
-/// A counter with one label.
 #[derive(Clone, Copy)]
 pub enum Counter {
     Requests,
@@ -22,24 +21,38 @@ pub enum Counter {
     Digests,
 }
 
-/// Name, label and help, in the order of [`Counter`].
-const COUNTERS: [(&str, &str, &str); 8] = [
-    ("requests_total", "status", "Judge requests, by the status of the answer."),
-    ("jobs_total", "kind", "Finished jobs, by the kind of their first case that was not accepted."),
-    ("repeats_total", "sandbox", "Jobs that were queued again because their sandbox failed."),
+/// Name, labels and help, in the order of [`Counter`].
+const COUNTERS: [(&str, &[&str], &str); 8] = [
+    ("requests_total", &["status"], "Judge requests, by response status."),
+    (
+        "jobs_total",
+        &["kind", "language"],
+        "Finished jobs, by the result of their first case that wasn't accepted and by the main name of their \
+         language.",
+    ),
+    ("repeats_total", &["sandbox"], "Jobs that were requeued because their sandbox failed."),
     (
         "unconfirmed_failures_total",
-        "sandbox",
-        "Failures of programs that did not count, because the sandbox may have caused them.",
+        &["sandbox"],
+        "Program failures that didn't count, because confirmation showed that the sandbox was to blame.",
     ),
-    ("slot_seconds_total", "sandbox", "Time that jobs have spent in a slot."),
-    ("downloads_total", "outcome", "Files given by URL: cached, unchanged, downloaded or failed."),
-    ("callbacks_total", "outcome", "Callback requests: confirmed or failed."),
-    ("digests_total", "outcome", "Digests of large outputs: answer or remembered (not fetched), unknown or failed."),
+    ("slot_seconds_total", &["sandbox"], "The time that jobs have spent in a slot, not counting borrowed slots."),
+    (
+        "downloads_total",
+        &["outcome"],
+        "Files that were specified by URL. The outcome is `cached`, `unchanged`, `downloaded` or `failed`.",
+    ),
+    ("callbacks_total", &["outcome"], "Callback requests. The outcome is `confirmed` or `failed`."),
+    (
+        "digests_total",
+        &["outcome"],
+        "Digests of large outputs. With `answer` or `remembered`, the judger didn't need to fetch the output. The \
+         other outcomes are `unknown` and `failed`.",
+    ),
 ];
 
 static COUNTS: LazyLock<[prometheus::Result<CounterVec>; 8]> =
-    LazyLock::new(|| COUNTERS.map(|(name, label, help)| CounterVec::new(options(name, help), &[label])));
+    LazyLock::new(|| COUNTERS.map(|(name, labels, help)| CounterVec::new(options(name, help), labels)));
 
 fn options(name: &str, help: &str) -> Opts {
     Opts::new(name, help).namespace(PREFIX)
@@ -51,8 +64,13 @@ impl Counter {
     }
 
     pub fn add(self, label: &str, amount: f64) {
+        self.add_with(&[label], amount);
+    }
+
+    /// For a counter with several labels.
+    pub fn add_with(self, labels: &[&str], amount: f64) {
         if let Ok(counter) = &COUNTS[self as usize] {
-            counter.with_label_values(&[label]).inc_by(amount);
+            counter.with_label_values(labels).inc_by(amount);
         }
     }
 }
@@ -69,18 +87,19 @@ pub fn render(status: &JudgerStatus, actors: &[ActorStatus]) -> prometheus::Resu
         registry.register(Box::new(gauge.clone()))?;
         prometheus::Result::Ok(move |labels: &[&str], value: usize| gauge.with_label_values(labels).set(value as f64))
     };
-    let build = gauge("build_info", &["version"], "Always 1; the label has the version of this process.")?;
+    let build = gauge("build_info", &["version"], "Always 1. The label holds the version of this process.")?;
     build(&[judge_relay_base::version::get()], 1);
 
-    let held = gauge("held_jobs", &["state"], "Jobs that are queued, running, or have an undelivered result.")?;
+    let held = gauge("held_jobs", &["state"], "Jobs that are `queued`, `running` or `undelivered`.")?;
     held(&["queued"], status.queued);
     held(&["running"], status.running);
     held(&["undelivered"], status.undelivered);
 
-    let up = gauge("sandbox_up", &["sandbox"], "1 while the sandbox has no fault.")?;
-    let slots = gauge("sandbox_slots", &["sandbox"], "Jobs that the sandbox takes at once.")?;
-    let load = gauge("sandbox_load", &["sandbox"], "Jobs that the sandbox runs now.")?;
-    let passed = gauge("language_up", &["sandbox", "language"], "1 if the self-test passed, 0 if it failed.")?;
+    let up = gauge("sandbox_up", &["sandbox"], "1 while the sandbox is healthy.")?;
+    let slots = gauge("sandbox_slots", &["sandbox"], "The number of jobs that the sandbox can run concurrently.")?;
+    let load = gauge("sandbox_load", &["sandbox"], "The number of jobs that the sandbox is running now.")?;
+    let passed =
+        gauge("language_up", &["sandbox", "language"], "1 if the language passed its self-test, and 0 if it failed.")?;
     for sandbox in &status.sandboxes {
         let name = sandbox.name.as_str();
         up(&[name], usize::from(sandbox.fault.is_none()));
@@ -90,8 +109,8 @@ pub fn render(status: &JudgerStatus, actors: &[ActorStatus]) -> prometheus::Resu
         sandbox.failed_languages.iter().for_each(|failed| passed(&[name, &failed.language], 0));
     }
 
-    let works = gauge("actor_up", &["actor"], "1 while the actor works.")?;
-    let restarts = gauge("actor_restarts", &["actor"], "Restarts since the process started.")?;
+    let works = gauge("actor_up", &["actor"], "1 while the actor is working.")?;
+    let restarts = gauge("actor_restarts", &["actor"], "How often the actor has restarted since the process started.")?;
     for actor in actors {
         works(&[&actor.name], usize::from(actor.state == ActorState::Running));
         restarts(&[&actor.name], usize::try_from(actor.restarts).unwrap_or(usize::MAX));

@@ -164,8 +164,7 @@ fn toolchains(work_folder: &Path, languages: &Languages) -> anyhow::Result<Toolc
     Ok(toolchains)
 }
 
-/// Asks for the version of a language's toolchain, or else looks for its compiler or interpreter. A preferred
-/// toolchain has no probe, so the sandbox gives up no protection for it.
+/// Asks for the version of a language's toolchain, or else looks for its compiler or interpreter.
 fn probe(language: &Arc<Language>) -> Option<Probe> {
     let recipe = language.known_good().ok()?;
     let mut arguments = language.version.clone();

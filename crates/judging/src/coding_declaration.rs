@@ -5,81 +5,32 @@
 
 use std::ops::Range;
 
-use encoding_rs::Encoding;
-
 const KEYWORD: &[u8] = b"coding";
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 /// Ruby's names for taking each byte as it is, which works for any text.
 const BINARY: [&str; 2] = ["ascii-8bit", "binary"];
-/// Python's and Ruby's names that `encoding_rs` doesn't know, in lower case and without separators.
-const ALIASES: [(&str, &str); 17] = [
-    ("936", "gbk"),
-    ("big5hkscs", "big5"),
-    ("cp874", "windows-874"),
-    ("cp932", "shift_jis"),
-    ("cp936", "gbk"),
-    ("cp949", "euc-kr"),
-    ("cp950", "big5"),
-    ("euccn", "gbk"),
-    ("eucjp", "euc-jp"),
-    ("euckr", "euc-kr"),
-    ("latin9", "iso-8859-15"),
-    ("maccyrillic", "x-mac-cyrillic"),
-    ("macroman", "macintosh"),
-    ("ms936", "gbk"),
-    ("shiftjis", "shift_jis"),
-    ("tis620", "windows-874"),
-    ("uhc", "euc-kr"),
-];
+/// Python's names for the code page of the computer that it runs on. It doesn't know them on Linux.
+const ONLY_ON_WINDOWS: [&str; 4] = ["ansi", "dbcs", "mbcs", "oem"];
 /// Emacs appends the kind of line ending to the name.
 const LINE_ENDINGS: [&str; 3] = ["-dos", "-mac", "-unix"];
-/// UTF-8 needs three bytes from here on, which includes all Chinese, Japanese and Korean characters.
-const FIRST_OF_THREE_BYTES: char = '\u{800}';
-const LAST_OF_LATIN_1: char = '\u{ff}';
 
 /// Whether the interpreter obeys such a declaration in a file with this extension.
 pub fn applies_to(extension: &str) -> bool {
     matches!(extension, "py" | "rb")
 }
 
-/// The encoding that a Python or Ruby source declares, if its bytes are valid in it.
-pub fn encoding(bytes: &[u8]) -> Option<&'static Encoding> {
-    let mut names = places(bytes).into_iter().filter_map(|place| str::from_utf8(&bytes[place]).ok());
-    let encoding = names.find_map(named)?;
-    encoding.decode_without_bom_handling_and_without_replacement(bytes).map(|_| encoding)
-}
-
-fn named(name: &str) -> Option<&'static Encoding> {
-    let name = name.to_ascii_lowercase().replace('_', "-");
-    let name = LINE_ENDINGS.iter().find_map(|ending| name.strip_suffix(ending)).unwrap_or(&name);
-    let compact = name.replace('-', "");
-    // To `encoding_rs`, this means Windows-1252. It really says nothing about the bytes beyond ASCII.
-    if compact.ends_with("ascii") {
-        return None;
-    }
-    let alias = ALIASES.iter().find(|(alias, _)| *alias == compact).map(|(_, label)| *label);
-    let mut labels = alias.into_iter().chain([name, &compact]);
-    labels.find_map(|label| Encoding::for_label(label.as_bytes())).filter(|encoding| encoding.is_ascii_compatible())
-}
-
-/// Some East Asian words are also valid UTF-8. For example, 学校 in GBK reads as ѧУ.
-pub fn may_be_utf_8_by_chance(text: &str, declared: &'static Encoding) -> bool {
-    !declared.is_single_byte() && !text.is_ascii() && text.chars().all(|character| character < FIRST_OF_THREE_BYTES)
-}
-
-/// Earlier releases stored a file unconverted if it was UTF-8 by chance. Converted text fits its declared encoding,
-/// whereas such a file usually doesn't. Latin-1 letters prove nothing, since people type them under any declaration.
-fn was_never_converted(source: &str) -> bool {
-    let Some(declared) = encoding(source.as_bytes()) else { return false };
-    let beyond_latin_1: String = source.chars().filter(|character| *character > LAST_OF_LATIN_1).collect();
-    let (_, _, has_foreign_characters) = declared.encode(&beyond_latin_1);
-    may_be_utf_8_by_chance(source, declared) && has_foreign_characters
+/// The name of the encoding that a source declares, in lower case.
+pub fn name(bytes: &[u8]) -> Option<String> {
+    let place = places(bytes).into_iter().next()?;
+    let name = String::from_utf8_lossy(&bytes[place]).to_ascii_lowercase();
+    Some(LINE_ENDINGS.iter().find_map(|ending| name.strip_suffix(ending)).unwrap_or(&name).to_owned())
 }
 
 /// The source with UTF-8 as its declared encoding, or `None` if it needs no change. Line numbers stay the same.
 pub fn corrected(source: &str) -> Option<String> {
     // ASCII reads the same either way, unless it's really a 7-bit encoding such as ISO-2022-JP.
-    if source.is_ascii() || was_never_converted(source) {
+    let is_only_for_windows = |name: String| ONLY_ON_WINDOWS.contains(&name.as_str());
+    if source.is_ascii() && !name(source.as_bytes()).is_some_and(is_only_for_windows) {
         return None;
     }
     let mut text = String::new();
@@ -175,12 +126,8 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_was_never_converted_keeps_its_declaration() {
-        // These are the bytes of 学校 in GBK.
-        assert_eq!(corrected("# coding=gbk\nprint('ѧУ')"), None);
-        for text in ["30°", "Привет", "α × β", "Größe", "ѧ 好"] {
-            assert!(corrected(&format!("# coding=gbk\nprint('{text}')")).is_some(), "{text}");
-        }
+    fn a_name_that_only_windows_knows_is_corrected_even_in_ascii() {
+        assert_eq!(corrected("# coding: mbcs\nprint(1)").unwrap(), "# coding: utf-8\nprint(1)");
     }
 
     proptest! {

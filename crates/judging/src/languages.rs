@@ -3,12 +3,14 @@
 //! Their commands are in the judger's `built_in.toml`. `tests/it/judging/languages/table.rs` compares this table with that
 //! file, and with the other lists that cannot be derived from it.
 
+use std::path::Path;
+
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug)]
 pub struct BuiltInLanguage {
     pub name: &'static str,
-    /// The SQL function `refusing_languages()` has the same aliases, so a change needs a migration.
+    /// The SQL function `built_in_language()` has the same aliases, so a change needs a migration.
     pub aliases: &'static [&'static str],
     /// The extension of the source files that we write, without the dot.
     pub extension: &'static str,
@@ -153,7 +155,8 @@ impl BuiltInLanguage {
     }
 }
 
-/// One name for all names of a built-in language; any other name in lower case.
+/// One name for all names of a built-in language; any other name in lower case. For the names that an operator has
+/// added, see [`SiteLanguages`](crate::site_languages::SiteLanguages).
 pub fn canonical_language(name: &str) -> String {
     let name = name.to_ascii_lowercase();
     let aliased = BUILT_IN_LANGUAGES.iter().find(|language| language.aliases.contains(&name.as_str()));
@@ -165,6 +168,17 @@ pub fn language_of_extension(extension: &str) -> Option<&'static str> {
     let find = |spelling: &str| BUILT_IN_LANGUAGES.iter().find(|language| language.has_extension(spelling));
     let language = find(extension).or_else(|| find(&extension.to_ascii_lowercase()))?;
     Some(language.name)
+}
+
+/// Tells the language of a file. The extensions in the judger's languages file win over the built-in ones.
+pub struct Extensions(pub Vec<KnownLanguage>);
+
+impl Extensions {
+    pub fn language_of(&self, file: &Path) -> Option<&str> {
+        let extension = file.extension()?.to_str()?;
+        let named = self.0.iter().find(|language| language.extensions.contains(&extension.to_ascii_lowercase()));
+        named.map(|language| language.name.as_str()).or(language_of_extension(extension))
+    }
 }
 
 /// The extension for a canonical name; `txt` if the language is not built in.
@@ -186,6 +200,9 @@ pub struct KnownLanguage {
     /// The file extensions that the operator has given it, in lower case and without dot.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub extensions: Vec<String>,
+    /// The time factor that the operator has given it, in percent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub time_percent: Option<u32>,
     /// The distinct versions of its toolchain in the sandboxes where it works now.
     pub versions: Vec<String>,
     /// It is built in, the operator has not asked for it, and no sandbox has had it since the judger started.

@@ -73,7 +73,7 @@ impl TcpProxy {
     pub async fn before_redis(url: &str) -> io::Result<(TcpProxy, String)> {
         let url = parsed(url)?;
         let tcp_proxy = TcpProxy::to(redis_target(&url)?).await?;
-        if url.scheme() == "redis+unix" {
+        if url.scheme() == "unix" {
             let through = format!("redis://{}/0", tcp_proxy.address);
             return Ok((tcp_proxy, through));
         }
@@ -155,7 +155,7 @@ fn host_of(url: &Url) -> io::Result<&str> {
 }
 
 fn redis_target(url: &Url) -> io::Result<Target> {
-    if url.scheme() == "redis+unix" {
+    if url.scheme() == "unix" {
         return Ok(Target::Unix(PathBuf::from(url.path())));
     }
     Ok(Target::Tcp(format!("{}:{}", host_of(url)?, url.port().unwrap_or(6379))))

@@ -4,7 +4,6 @@ pub mod common;
 pub mod cutover;
 pub mod delivery;
 pub mod events;
-pub mod grading;
 pub mod operator;
 pub mod problems;
 pub mod recovery;

@@ -2,7 +2,6 @@
 //!
 //! The judger sees the numbers when the program runs. The search of its source only finds trouble earlier.
 
-use judge_relay_judging::job::Feature;
 use judge_relay_judging::problem::scoring::{self, Group, GroupRule, Points};
 use judge_relay_judging::problem::{CheckerPoints, Convention, Details};
 
@@ -41,8 +40,8 @@ pub fn choose(
     context: Context<'_>,
     warnings: &mut Vec<String>,
 ) -> Result<Option<CheckerPoints>, Error> {
-    // The upload then refuses the problem, and names the judge or the replica. No advice from here would help.
-    if context.options.checker_points.is_some() && context.lacks(Feature::CheckerPoints) {
+    // The upload then refuses the problem, and names the judge. No advice from here would help.
+    if context.options.checker_points.is_some() && context.destination.is_heng {
         return Ok(context.options.checker_points);
     }
     let expected = expected(draft, rules, context)?;
@@ -105,11 +104,11 @@ fn expected(draft: &Draft, rules: &Rules, context: Context<'_>) -> Result<Option
     Ok(options.checker_points.or(of_package).or(default))
 }
 
-/// A program without any sign of points is no reason to need a newer judge.
+/// A program without any sign of points is no reason to refuse heng-controller.
 fn is_useful(expected: CheckerPoints, rules: &Rules, groups: &[Group], context: Context<'_>) -> bool {
     if groups.is_empty() {
         return rules.signs.quitp && expected != CheckerPoints::PcOnly;
     }
     let has_signs = rules.signs != Signs::default() || expected == CheckerPoints::IcpcLegacy;
-    has_signs || !context.lacks(Feature::CheckerPoints)
+    has_signs || !context.destination.is_heng
 }

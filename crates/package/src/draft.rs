@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use judge_relay_judging::problem::graders::Folders;
-use judge_relay_judging::problem::scoring::Group;
+use judge_relay_judging::problem::scoring::{Group, ScoreMode};
 use judge_relay_judging::problem::{
     CheckerPoints, Details, Limits, MEMORY_MIB, NamedFiles, OUTPUT_MIB, Policy, TIME_MS, TimeRule, UploadOptions,
 };
@@ -44,6 +44,7 @@ pub struct Draft {
     pub passes: Option<u32>,
     pub named_files: NamedFiles,
     pub groups: Vec<Group>,
+    pub score_mode: Option<ScoreMode>,
     /// With these, graders decide the points of the groups.
     pub folders: Option<Folders<Source>>,
     pub solutions: Vec<Candidate>,
@@ -54,8 +55,6 @@ pub struct Draft {
     pub include_in_runs: bool,
     pub has_full_feedback: bool,
     pub defines_eval: bool,
-    /// It counts only for a new id.
-    pub has_samples_first: bool,
     /// The files and rules are those of a stored version, and are taken as they are.
     pub is_download: bool,
     pub omits_online_judge: bool,
@@ -176,26 +175,20 @@ impl Draft {
             is_icpc_2025: self.is_icpc_2025,
             include_in_runs: !self.included.is_empty() && options.include_in_runs.unwrap_or(self.include_in_runs),
             has_full_feedback: !self.included.is_empty() && self.has_full_feedback,
+            score_mode: options.score_mode.or(self.score_mode).unwrap_or_default(),
             jury_files: Vec::new(),
-            has_samples_first: self.puts_samples_first(context),
             options: Some(options.given()),
             stated: BTreeMap::new(),
         })
     }
 
-    fn puts_samples_first(&self, context: Context<'_>) -> bool {
-        context.destination.current.as_ref().map_or(self.has_samples_first, |(_, details)| details.has_samples_first)
-    }
-
-    /// Moves the samples to the front, unless the id has another order. There must be no groups yet.
-    pub fn sort_samples(&mut self, context: Context<'_>) -> Result<(), Error> {
-        if self.puts_samples_first(context) {
-            let samples = self.samples(context.options)?;
-            for (index, case) in self.cases.iter_mut().enumerate() {
-                case.is_sample = samples.contains(&index);
-            }
-            self.cases.sort_by_key(|case| !case.is_sample);
+    /// Moves the samples to the front. There must be no groups yet.
+    pub fn sort_samples(&mut self, options: &UploadOptions) -> Result<(), Error> {
+        let samples = self.samples(options)?;
+        for (index, case) in self.cases.iter_mut().enumerate() {
+            case.is_sample = samples.contains(&index);
         }
+        self.cases.sort_by_key(|case| !case.is_sample);
         Ok(())
     }
 

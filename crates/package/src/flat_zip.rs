@@ -1,18 +1,25 @@
 //! Packs the cases into one zip with short names and without folders, which every judger can read.
 
+use std::fs::File;
 use std::io::{self, Read, Write};
+use std::time::SystemTime;
 
 use flate2::Compression;
 use flate2::write::DeflateEncoder;
+use judge_relay_judging::encoding::Encoding;
 use judge_relay_judging::problem::{Definition, FileHash, case_files};
-use rawzip::{CompressionMethod, ZipArchiveWriter};
+use rawzip::time::UtcDateTime;
+use rawzip::{
+    CompressionMethod, DataDescriptorOutput, RECOMMENDED_BUFFER_SIZE, ZipArchive, ZipArchiveWriter,
+    ZipDataWriterConfig, ZipEntryWriter,
+};
 
 use crate::draft::Case;
 use crate::oddities::{Oddities, Search};
 use crate::spool::Spool;
 use crate::text::{DataConverter, Utf8Check};
 use crate::tree::{Tree, unreadable};
-use crate::{Bounds, Error, some_of};
+use crate::{Bounds, Error, data_encoding, some_of};
 
 pub const CHUNK_BYTES: usize = 64 << 10;
 
@@ -29,10 +36,12 @@ pub struct Added {
     lacks_line_end: bool,
 }
 
+/// `named` is the encoding of the texts that aren't UTF-8.
 pub fn write(
     tree: &Tree,
     cases: &[Case],
     keeps_bytes: bool,
+    named: Option<Encoding>,
     bounds: &Bounds,
     spool: &mut Spool,
     warnings: &mut Vec<String>,
@@ -47,11 +56,14 @@ pub fn write(
                 break;
             }
             let (input, answer) = case_files(index);
-            if packer.add(&case.input, tree.reader(&case.input)?, &input)?.lacks_line_end {
+            let mut add = |path: &str, name: &str| {
+                packer.add_from(data_encoding::code_page(tree, path, named)?, path, tree.reader(path)?, name)
+            };
+            if add(&case.input, &input)?.lacks_line_end {
                 unended_inputs.push(case.name.clone());
             }
             let added = match &case.answer {
-                Some(path) => packer.add(path, tree.reader(path)?, &answer)?,
+                Some(path) => add(path, &answer)?,
                 None => packer.add(&answer, io::empty(), &answer)?,
             };
             largest_answer = largest_answer.max(added.size);
@@ -120,6 +132,8 @@ pub struct Packer<W> {
     zip: ZipArchiveWriter<W>,
     level: Compression,
     keeps_bytes: bool,
+    /// `None` for test data, whose hash must depend only on its content.
+    time: Option<UtcDateTime>,
     converted: Vec<String>,
     not_utf_8: Vec<String>,
     oddities: Oddities,
@@ -131,10 +145,18 @@ impl<W: Write> Packer<W> {
             zip: ZipArchiveWriter::new(out),
             level,
             keeps_bytes,
+            time: None,
             converted: Vec::new(),
             not_utf_8: Vec::new(),
             oddities: Oddities::default(),
         }
+    }
+
+    /// For a zip that people unpack. It keeps the bytes of each file, and gives it this date.
+    pub fn for_people(out: W, time: SystemTime) -> Packer<W> {
+        let seconds = time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
+        let time = Some(UtcDateTime::from_unix(seconds.cast_signed()));
+        Packer { time, ..Packer::new(out, Compression::default(), true) }
     }
 
     pub fn finish(self) -> io::Result<W> {
@@ -146,7 +168,7 @@ impl<W: Write> Packer<W> {
         if !self.converted.is_empty() {
             let files = some_of(self.converted.iter().map(String::as_str));
             warnings.push(format!(
-                "CRLF line ends, byte order marks or UTF-16 were converted in {files}; the option keep_bytes \
+                "CRLF line ends, byte order marks or encodings were converted in {files}; the option keep_bytes \
                  prevents that"
             ));
         }
@@ -162,12 +184,37 @@ impl<W: Write> Packer<W> {
     }
 
     /// Adds the file `path` under `name`.
-    pub fn add(&mut self, path: &str, mut reader: impl Read, name: &str) -> Result<Added, Error> {
-        let entry = self.zip.new_file(name).compression_method(CompressionMethod::DEFLATE);
-        let (mut entry, config) = entry.start().map_err(io::Error::other)?;
+    pub fn add(&mut self, path: &str, reader: impl Read, name: &str) -> Result<Added, Error> {
+        self.add_from(None, path, reader, name)
+    }
+
+    /// Adds all files of a flat zip to a folder, without unpacking them.
+    pub fn copy_all(&mut self, flat_zip: File, folder: &str) -> io::Result<()> {
+        let mut buffer = vec![0; RECOMMENDED_BUFFER_SIZE];
+        let archive = ZipArchive::from_file(flat_zip, &mut buffer).map_err(io::Error::other)?;
+        let mut headers = archive.entries(&mut buffer);
+        while let Some(header) = headers.next_entry().map_err(io::Error::other)? {
+            let path = format!("{folder}/{}", String::from_utf8_lossy(header.file_path().as_bytes()));
+            let stored = archive.get_entry(header.wayfinder()).map_err(io::Error::other)?;
+            let (mut entry, _) = start_entry(&mut self.zip, &path, self.time)?;
+            io::copy(&mut stored.reader(), &mut entry)?;
+            let descriptor = DataDescriptorOutput::new(header.crc32(), header.uncompressed_size_hint());
+            entry.finish(descriptor).map_err(io::Error::other)?;
+        }
+        Ok(())
+    }
+
+    fn add_from(
+        &mut self,
+        code_page: Option<Encoding>,
+        path: &str,
+        mut reader: impl Read,
+        name: &str,
+    ) -> Result<Added, Error> {
+        let (mut entry, config) = start_entry(&mut self.zip, name, self.time)?;
         let mut writer = config.wrap(DeflateEncoder::new(&mut entry, self.level));
         let mut chunk = next_chunk(&mut reader, path)?;
-        let mut converter = DataConverter::for_file(&chunk).filter(|_| !self.keeps_bytes);
+        let mut converter = DataConverter::for_file(&chunk, code_page).filter(|_| !self.keeps_bytes);
         // The compressor's output depends on the sizes of its writes, which must not depend on what was converted.
         let mut pending = Vec::new();
         let mut utf_8 = Utf8Check::default();
@@ -206,4 +253,17 @@ impl<W: Write> Packer<W> {
         entry.finish(descriptor).map_err(io::Error::other)?;
         Ok(Added { size, lacks_line_end: is_text && last_byte.is_some_and(|byte| byte != b'\n') })
     }
+}
+
+fn start_entry<'zip, W: Write>(
+    zip: &'zip mut ZipArchiveWriter<W>,
+    name: &str,
+    time: Option<UtcDateTime>,
+) -> io::Result<(ZipEntryWriter<'zip, W>, ZipDataWriterConfig)> {
+    let mut entry = zip.new_file(name).compression_method(CompressionMethod::DEFLATE);
+    if let Some(time) = time {
+        // Without permissions, the entry claims to come from DOS, and `unzip` converts its name from that code page.
+        entry = entry.unix_permissions(0o100_644).last_modified(time);
+    }
+    entry.start().map_err(io::Error::other)
 }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use judge_relay_judging::job::Feature;
 use judge_relay_judging::problem::graders::Folders;
 use judge_relay_judging::problem::icpc::Comparison;
 use judge_relay_judging::problem::{
@@ -87,15 +86,15 @@ impl Jury {
         spool: &mut Spool,
         warnings: &mut Vec<String>,
     ) -> Result<JuryProgram, Error> {
-        let (program, testlib) = programs::jury_program(tree, &self.source, context, signs, spool, warnings)?;
+        let (program, testlib) = programs::jury_program(tree, &self.source, signs, spool, warnings)?;
         let convention = match self.convention {
             _ if testlib == Testlib::ForCms => self.convention_for_cms(context.options, warnings)?,
             Some(convention) => convention,
             None if testlib == Testlib::None => Convention::Heng,
-            None if !context.lacks(Feature::Testlib) => Convention::Testlib,
+            None if !context.destination.is_heng => Convention::Testlib,
             None => {
                 warnings.push(format!(
-                    "{} includes testlib.h, but the judge or a replica lacks the convention testlib; it gets heng's, \
+                    "{} includes testlib.h, but heng-controller lacks the convention testlib; it gets heng's, \
                      which ignores the file that an interactor writes",
                     self.source.path
                 ));
@@ -144,7 +143,7 @@ pub fn read(
     let is_chosen =
         |own: &&Jury| way.programs().iter().any(|jury| tree.find(&jury.source.path) == tree.find(&own.source.path));
     let replaces_program = !draft.way.programs().iter().all(is_chosen);
-    let replaces_arguments = arguments != draft.arguments;
+    let replaces_arguments = arguments != draft.arguments || case_arguments != draft.case_arguments;
     let of_package = draft.folders.as_ref().filter(|_| context.options.points.is_none());
     let grader = of_package.and_then(|folders| folders.grader.clone());
     let grader = grader.map(|source| Jury { source, convention: Some(Convention::Icpc) });

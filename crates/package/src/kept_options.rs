@@ -1,8 +1,8 @@
 //! Keeps an option from an earlier upload from hiding a change that the author has made to the files since then.
 //!
-//! Each version records the checker and the limits that its files state, even if options replace them.
+//! Each version records the checker, the limits and the score mode that its files state, even if options replace them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use judge_relay_judging::problem::{FileHash, UploadOptions};
 use serde_json::Value;
@@ -50,13 +50,17 @@ pub fn stated(tree: &Tree, draft: &Draft) -> BTreeMap<String, String> {
         format!("{path:.400} ({:.8})", FileHash::of(source.as_bytes()).to_string())
     };
     let programs = Vec::from_iter(draft.way.programs().iter().map(|jury| program(&jury.source.path)));
+    // Adding a case changes the indexes, so only the distinct lists count.
+    let of_cases: BTreeSet<&Vec<String>> = draft.case_arguments.values().collect();
+    let arguments = Vec::from_iter(std::iter::once(&draft.arguments).chain(of_cases).flatten().map(String::as_str));
     let values = [
         ("time_limit_ms", limit(&draft.time, 1e3)),
         ("memory_limit_mib", limit(&draft.memory, 1.0)),
         ("output_limit_mib", limit(&draft.output, 1.0)),
         ("time_factors", draft.time_factors.as_ref().map(|list| list.trim_end_matches(',').to_owned())),
+        ("score_mode", draft.score_mode.map(|mode| mode.to_string())),
         (CHECKER, Some(programs.join(", "))),
-        (ARGUMENTS, Some(format!("{:.1024}", draft.arguments.join(" ")))),
+        (ARGUMENTS, Some(format!("{:.1024}", arguments.join(" ")))),
     ];
     let values = values.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?)));
     values.filter(|(_, value)| !value.is_empty()).collect()

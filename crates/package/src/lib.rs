@@ -2,8 +2,10 @@
 
 mod archive;
 mod checker_points;
+mod data_encoding;
 mod destination;
 mod draft;
+mod expectations;
 mod flat_zip;
 mod groups;
 mod included;
@@ -17,7 +19,7 @@ mod options;
 mod programs;
 mod solution_folder;
 mod solutions;
-mod source_encoding;
+mod source_text;
 mod spool;
 pub mod stored_zip;
 mod text;
@@ -31,21 +33,20 @@ use std::fs::File;
 use std::io;
 use std::path::PathBuf;
 
-use judge_relay_judging::job::Feature;
 use judge_relay_judging::problem::scoring::GroupRule;
 use judge_relay_judging::problem::{CASES_MAX, CheckerPoints, Definition, Details, Layout, UploadOptions};
 
-pub use self::archive::{Archive, pack};
+pub use self::archive::{Archive, pack, stem_of_tar};
 pub use self::destination::Destination;
 use self::draft::Draft;
 pub use self::kept_options::option_text;
 pub use self::layouts::download::write_zip;
 pub use self::layouts::pairs::natural_order;
 pub use self::options::{check_scaled_times, check_values, time_percent};
-pub use self::solutions::EXPECTATIONS_FILE;
+pub use self::source_text::{InvalidFile, SourceText, decode_source};
 pub use self::spool::PackageFile;
 use self::spool::Spool;
-pub use self::text::{as_test_data, decode as decode_source, decode_unless_utf_8};
+pub use self::text::as_test_data;
 use self::tree::Tree;
 pub use self::tree::unpack::unpack;
 
@@ -61,7 +62,7 @@ pub enum Input {
 /// The most test data that a problem may have. The defaults are those of the judger.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
-    /// For the flat zip, and for each file in it.
+    /// For the given zip, for the flat zip, and for each file in it.
     pub packed_bytes: u64,
     /// For all files in it together.
     pub unpacked_bytes: u64,
@@ -84,6 +85,8 @@ pub struct Package {
     pub warnings: Vec<String>,
     /// The options that it has inherited from the current version.
     pub kept: UploadOptions,
+    /// The files are those of a downloaded version.
+    pub is_download: bool,
     content: File,
 }
 
@@ -106,6 +109,8 @@ pub enum Error {
     Refused(String),
     #[error("{0}")]
     TooLarge(String),
+    #[error("the file name {0} isn't valid UTF-8")]
+    UnreadableName(String),
     #[error("a temporary file cannot be written; check TMPDIR and its free space: {0}")]
     Io(#[from] io::Error),
 }
@@ -137,23 +142,46 @@ struct Context<'a> {
     destination: &'a Destination,
 }
 
-impl Context<'_> {
-    fn lacks(self, feature: Feature) -> bool {
-        !self.destination.features.has(feature)
-    }
-}
-
 /// Reads and checks a problem. All that can be refused without the test data is refused before that is packed.
 pub fn read(input: Input, given: &UploadOptions, bounds: &Bounds, destination: &Destination) -> Result<Package, Error> {
-    let tree = Tree::open(input)?;
+    check_zip_size(&input, bounds)?;
+    let tree = Tree::open(input, given.encoding.or(destination.kept.encoding))?;
     // A download already contains the effect of every option.
     let is_download = given.layout != Some(Layout::Pairs) && layouts::download::is_among(&tree);
     let kept = if is_download { UploadOptions::default() } else { destination.kept.clone() };
     let options = &kept_options::merged(given, &kept);
     let context = Context { options, given, bounds, destination };
-    match options::check_options(options).and_then(|()| layouts::read(&tree, context)) {
+    match options::check_options(options).and_then(|()| check_names(&tree, layouts::read(&tree, context))) {
         Ok(package) => Ok(Package { kept, ..package }),
         Err(error) => Err(kept_options::explain(error, &kept)),
+    }
+}
+
+/// A client's zip is already measured while it arrives.
+fn check_zip_size(input: &Input, bounds: &Bounds) -> Result<(), Error> {
+    let limit = bounds.packed_bytes;
+    match input {
+        Input::Local(path) if path.metadata().is_ok_and(|file| file.is_file() && file.len() > limit) => {
+            Err(Error::TooLarge(format!(
+                "the zip is larger than {limit} bytes; unpack it and upload the folder, or raise \
+                 JUDGE_RELAY_UPLOAD_BYTES"
+            )))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// An unreadable file name doesn't matter, unless the problem would store it or it may have caused a rejection.
+fn check_names(tree: &Tree, read: Result<Package, Error>) -> Result<Package, Error> {
+    let Some(path) = tree.below("").find(|path| path.contains(char::REPLACEMENT_CHARACTER)) else { return read };
+    let advice =
+        format!("{}; rename it, or name its encoding with the option encoding", Error::UnreadableName(path.to_owned()));
+    match read {
+        Ok(package) if serde_json::json!(package.definition).to_string().contains(char::REPLACEMENT_CHARACTER) => {
+            Err(Error::Refused(advice))
+        }
+        Err(Error::Refused(why)) => refuse!("{why}. Also, {advice}"),
+        other => other,
     }
 }
 
@@ -176,23 +204,25 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
         rules.file_names.clone()
     };
     let checker_points = checker_points::choose(&draft, &rules, &groups, &details, context, &mut warnings)?;
-    // The option asks for points in every group. Without any such points, the mark would only shut out older judgers.
+    // The option asks for points in every group. Without any such points, the mark has no meaning.
     if options.checker_points.is_some() || checker_points.is_none() {
         groups.iter_mut().for_each(|group| group.is_pass_fail = false);
     }
     let languages = languages::choose(&draft, options)?;
     let (solutions, skipped_solutions) =
-        solutions::read(tree, &draft.solutions, !groups.is_empty(), context, &mut spool)?;
+        solutions::read(tree, &draft.solutions, !groups.is_empty(), context, &mut spool, &mut warnings)?;
     let keeps_bytes = options.keep_bytes.unwrap_or(draft.is_download);
     flat_zip::check_sizes(tree, &draft.cases, bounds)?;
     if !context.given.keep_bytes.unwrap_or(draft.is_download) {
         unusable_data::check(tree, &draft)?;
     }
-    let included = included::read(tree, &draft, keeps_bytes, &mut spool)?;
+    // A package's data was written by its own programs, in whatever encoding those print.
+    let data_encoding = tree.encoding.filter(|_| draft.is_pairs && !keeps_bytes);
+    let included = included::read(tree, &draft, keeps_bytes, data_encoding, &mut spool)?;
     if rules.judging.processes().is_some() {
         included::pipe_arguments::check(tree, &draft, &mut warnings)?;
     }
-    let data = flat_zip::write(tree, &draft.cases, keeps_bytes, bounds, &mut spool, &mut warnings)?;
+    let data = flat_zip::write(tree, &draft.cases, keeps_bytes, data_encoding, bounds, &mut spool, &mut warnings)?;
     warnings.extend(judging::warning_of_decimals(tree, &draft, &rules.judging));
     limits.output_mib = draft.output_for(limits.output_mib, data.largest_answer, options);
     warnings.extend(judging::check_answer_size(&rules.judging, data.largest_answer, limits.output_mib)?);
@@ -217,6 +247,12 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
         passes: draft.passes,
     };
     check_folders(&definition, draft.checker_points)?;
+    if definition.folders.is_some() && !details.score_mode.is_max() {
+        refuse!(
+            "the score mode max_subtask adds up groups, but the package's graders combine them in their own way; give \
+             the option score_mode=max, or the option points too"
+        );
+    }
     warnings.extend(judging::warning_of_shares(&definition));
     warnings.extend(data.warning_of_line_ends(&definition));
     warnings.extend(included::drivers::warning_of_untried(&definition));
@@ -225,7 +261,15 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
         refuse!("a name in the settings or the options has the character U+0000; remove it");
     }
     let (content, files) = spool.finish();
-    Ok(Package { definition, details, files, warnings, kept: UploadOptions::default(), content })
+    Ok(Package {
+        definition,
+        details,
+        files,
+        warnings,
+        kept: UploadOptions::default(),
+        is_download: draft.is_download,
+        content,
+    })
 }
 
 /// `numbers` says whether the package expects them from its validator.

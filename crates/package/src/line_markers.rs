@@ -26,10 +26,6 @@ fn parse(line: &str) -> Option<(usize, &str)> {
     Some((number.parse::<u32>().ok()? as usize, file.trim_end().strip_suffix('"')?))
 }
 
-pub(crate) fn without(source: &str) -> String {
-    source.split_inclusive('\n').filter(|line| parse(line).is_none()).collect()
-}
-
 /// Divides a stored source at its markers.
 pub fn parts(source: &str) -> Vec<Part<'_>> {
     let mut parts = Vec::new();

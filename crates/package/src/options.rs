@@ -4,14 +4,13 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use judge_relay_judging::languages::canonical_language;
-use judge_relay_judging::problem::{Convention, MEMORY_MIB, OUTPUT_MIB, TIME_MS, UploadOptions};
+use judge_relay_judging::problem::{Convention, MEMORY_MIB, OUTPUT_MIB, TIME_FACTOR, TIME_MS, UploadOptions};
 
 use crate::{Error, groups, languages, refuse};
 
 /// The value of a list that asks for no samples, or for no points.
 pub const NONE: &str = "none";
 pub const NAME_CHARACTERS_MAX: usize = 200;
-pub const TIME_FACTOR: RangeInclusive<f64> = 0.1..=100.0;
 
 const LIST_BYTES_MAX: usize = 4096;
 const FACTORS_MAX: usize = 32;
@@ -84,7 +83,7 @@ pub fn check_arguments(arguments: &[String]) -> Result<(), Error> {
     }
 }
 
-/// The time factors in percent. A factor of 1 is left out, because it changes nothing.
+/// The time factors in percent. A factor of 1 is kept, because it overrides the site's.
 pub fn time_percent(list: Option<&str>) -> Result<BTreeMap<String, u32>, Error> {
     let mut factors = BTreeMap::new();
     for item in items(list.unwrap_or_default()) {
@@ -101,7 +100,6 @@ pub fn time_percent(list: Option<&str>) -> Result<BTreeMap<String, u32>, Error> 
             refuse!("the option time_factors may name {FACTORS_MAX} languages");
         }
     }
-    factors.retain(|_, percent| *percent != 100);
     Ok(factors)
 }
 

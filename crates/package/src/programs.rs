@@ -6,14 +6,15 @@ use std::io::Read;
 use std::path::Path;
 
 use judge_relay_judging::languages::{BUILT_IN_LANGUAGES, PackageSupport, language_of_extension, supports};
-use judge_relay_judging::problem::{FileHash, Program};
+use judge_relay_judging::problem::Program;
 use judge_relay_judging::tokenizer;
 use serde_json::Value;
 
 use crate::checker_points::Signs;
+use crate::source_text::SourceText;
 use crate::spool::Spool;
 use crate::tree::{Tree, split_extension, split_folder, unreadable};
-use crate::{Context, Error, line_markers, refuse, text};
+use crate::{Error, line_markers, refuse, text};
 
 pub const HEADERS: [&str; 6] = ["h", "hh", "hpp", "hxx", "h++", "inc"];
 
@@ -125,7 +126,6 @@ impl Testlib {
 pub fn jury_program(
     tree: &Tree,
     source: &Source,
-    context: Context<'_>,
     signs: &mut Signs,
     spool: &mut Spool,
     warnings: &mut Vec<String>,
@@ -145,7 +145,7 @@ pub fn jury_program(
         );
     };
     let text = if matches!(language, "c" | "cpp") {
-        as_stored(source.macros.clone() + &paster.paste(&found)?, context)
+        source.macros.clone() + &paster.paste(&found)?
     } else {
         paster.read(&found, language)?
     };
@@ -170,14 +170,6 @@ pub fn jury_program(
         warnings.push(format!("{path} includes {missing}, which is not among the files; the compiler must have it"));
     }
     Ok((Program { language: language.to_owned(), options, source: spool.add(&text)? }, testlib))
-}
-
-/// Keeps a source without line markers if the current version has it so. The same files then add no version.
-fn as_stored(source: String, context: Context<'_>) -> String {
-    let Some((current, _)) = &context.destination.current else { return source };
-    let plain = line_markers::without(&source);
-    let hash = FileHash::of(plain.as_bytes());
-    if current.jury_programs().any(|(_, jury)| jury.program.source == hash) { plain } else { source }
 }
 
 struct Paster<'a> {
@@ -205,7 +197,7 @@ impl Paster<'_> {
             let mut bytes = Vec::new();
             let read = File::open(path).and_then(|file| file.take(SOURCE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes));
             self.bytes += read.map_err(|error| unreadable(path, error))?;
-            text::decode(&bytes)
+            SourceText::decode(path, &bytes, self.tree.encoding).check()?.normalized()
         } else {
             let text = self.tree.text(path, SOURCE_BYTES_MAX)?;
             self.bytes += text.len();

@@ -26,7 +26,12 @@ pub struct Folder {
 }
 
 /// `folder` ends with `/`. The inner error is the reason to skip the solution.
-pub fn read(tree: &Tree, folder: &str, spool: &mut Spool) -> Result<Result<Folder, String>, Error> {
+pub fn read(
+    tree: &Tree,
+    folder: &str,
+    spool: &mut Spool,
+    warnings: &mut Vec<String>,
+) -> Result<Result<Folder, String>, Error> {
     let paths: Vec<&str> = tree.below(folder).filter(|path| !is_loaded_unasked(&path[folder.len()..])).collect();
     if let Some(reason) = reason_to_skip(tree, folder, &paths) {
         return Ok(Err(reason));
@@ -34,7 +39,10 @@ pub fn read(tree: &Tree, folder: &str, spool: &mut Spool) -> Result<Result<Folde
     let mut texts = Texts::new();
     for path in paths {
         let spelling = if programs::is_source(path) { path.to_owned() } else { tree.spelling(path) };
-        texts.insert(spelling[folder.len()..].to_owned(), tree.text(path, SOURCE_BYTES_MAX)?);
+        match text(tree, path, warnings)? {
+            Ok(text) => texts.insert(spelling[folder.len()..].to_owned(), text),
+            Err(reason) => return Ok(Err(reason)),
+        };
     }
     // A compiled program may have been left in the folder.
     texts.retain(|_, text| !text.contains('\0'));
@@ -58,6 +66,15 @@ pub fn read(tree: &Tree, folder: &str, spool: &mut Spool) -> Result<Result<Folde
     }
     let program = Program { language: language.to_owned(), options, source: spool.add(&source)? };
     Ok(Ok(Folder { program, files: (!hashes.is_empty()).then_some(SolutionFiles { source_path, hashes }) }))
+}
+
+/// A file of a solution. If it can't be decoded, the solution is skipped, because judging doesn't depend on it.
+pub fn text(tree: &Tree, path: &str, warnings: &mut Vec<String>) -> Result<Result<String, String>, Error> {
+    let source = tree.source(path, SOURCE_BYTES_MAX)?.check();
+    Ok(source.map(|source| source.normalized()).map_err(|invalid| {
+        warnings.push(format!("a solution is skipped: {}", Error::from(invalid.clone())));
+        invalid.to_string()
+    }))
 }
 
 /// Reads the files of a solution that was downloaded into this folder.

@@ -2,26 +2,24 @@
 
 use std::collections::BTreeMap;
 
-use judge_relay_judging::job::{Feature, SOURCE_BYTES_MAX};
+use judge_relay_judging::job::SOURCE_BYTES_MAX;
 use judge_relay_judging::languages::language_of_extension;
-use judge_relay_judging::problem::{Label, Program, SkippedSolution, Solution, SolutionFiles};
+use judge_relay_judging::problem::{Expectation, Label, Program, SkippedSolution, Solution, SolutionFiles};
 
+use crate::expectations::Expectations;
 use crate::programs::Source;
 use crate::solution_folder::{self, Folder};
 use crate::spool::Spool;
 use crate::tree::{Tree, split_extension};
-use crate::{Context, Error, programs, refuse};
+use crate::{Context, Error, programs, refuse, some_of};
 
 pub const FOLDER: &str = "submissions/";
-/// It's listed among the skipped solutions if it changes what's expected of them.
-pub const EXPECTATIONS_FILE: &str = "submissions.yaml";
+/// It's listed among the skipped solutions if we don't follow all of it.
+const EXPECTATIONS_FILE: &str = "submissions.yaml";
 
 const SOLUTIONS_MAX: usize = 500;
 const NO_VERDICT: &str = "its folder names no verdict";
-const NEEDS_JUDGER: &str = "it has several files; upload again once the judger and all replicas are current";
-
-/// The keys of `submissions.yaml` that change what is expected of a solution, or how it is run.
-const EXPECTATIONS: [&str; 6] = ["permitted", "required", "score", "message", "language", "entrypoint"];
+const NEEDS_JUDGER: &str = "it has several files; upload again once you use `judge-relay judger`";
 
 /// A solution as a layout lists it.
 pub enum Candidate {
@@ -31,6 +29,7 @@ pub enum Candidate {
         source: Source,
         /// It replaces the language of the file's extension.
         language: Option<&'static str>,
+        expectation: Option<Expectation>,
     },
     Folder {
         name: String,
@@ -39,11 +38,16 @@ pub enum Candidate {
         folder: String,
         /// For a downloaded version: the start, which is beside the folder, and the other files.
         stored: Option<(Source, SolutionFiles)>,
+        expectation: Option<Expectation>,
     },
     Skipped(SkippedSolution),
 }
 
 impl Candidate {
+    pub fn labelled(name: String, label: Label, source: Source) -> Candidate {
+        Candidate::Labelled { name, label, source, language: None, expectation: None }
+    }
+
     pub fn skipped(name: String, reason: &str) -> Candidate {
         Candidate::Skipped(SkippedSolution { path: name, reason: reason.to_owned() })
     }
@@ -58,24 +62,43 @@ pub fn in_folders(tree: &Tree) -> Result<Vec<Candidate>, Error> {
             found.entry((label, name)).or_default().push(path);
         }
     }
-    let mut candidates = Vec::new();
-    for ((label, name), files) in found {
-        let name = format!("{label}/{name}");
-        candidates.push(match (label.parse::<Label>(), &files[..]) {
-            (Err(_), _) => Candidate::skipped(name, NO_VERDICT),
-            (Ok(label), [file]) => Candidate::Labelled { name, label, source: Source::at(*file), language: None },
-            (Ok(label), _) => Candidate::Folder { folder: format!("{FOLDER}{name}/"), name, label, stored: None },
-        });
-    }
-    let settings = format!("{FOLDER}{EXPECTATIONS_FILE}");
-    if tree.has(&settings) {
-        let text = tree.text(&settings, 1 << 20)?;
-        if EXPECTATIONS.iter().any(|key| text.contains(&format!("{key}:"))) {
-            let reason = "its expectations are not checked; only the folders count";
-            candidates.push(Candidate::skipped(EXPECTATIONS_FILE.to_owned(), reason));
+    check_count(found.len())?;
+    // No verdict depends on the file, so a mistake in it doesn't get the upload rejected.
+    let (expectations, unread) = match Expectations::read(tree) {
+        Ok(read) => {
+            let keys = some_of(read.unchecked.iter().map(String::as_str));
+            (read, (!keys.is_empty()).then(|| format!("these keys aren't checked: {keys}")))
         }
+        Err(error) => (Expectations::default(), Some(format!("only the folders count, because {error}"))),
+    };
+    let solutions = found.iter().map(|((folder, name), files)| in_folder(folder, name, files, &expectations));
+    Ok(solutions.chain(unread.map(|reason| Candidate::skipped(EXPECTATIONS_FILE.to_owned(), &reason))).collect())
+}
+
+fn in_folder(folder: &str, name: &str, files: &[&str], expectations: &Expectations) -> Candidate {
+    let name = format!("{folder}/{name}");
+    if expectations.is_python_2(&name) {
+        return Candidate::skipped(name, "it is Python 2");
     }
-    Ok(candidates)
+    let expectation = expectations.of(folder, &name);
+    // Only a solution that has to pass every case is a model for the time limit and for grading.
+    let label = match (folder.parse::<Label>(), &expectation) {
+        (_, Some(expectation)) if expectation.permitted == [Label::Accepted] => Label::Accepted,
+        (Ok(Label::Accepted) | Err(_), Some(_)) => Label::Rejected,
+        (Ok(label), _) => label,
+        (Err(_), None) => return Candidate::skipped(name, NO_VERDICT),
+    };
+    match files {
+        [file] => Candidate::Labelled { name, label, source: Source::at(*file), language: None, expectation },
+        _ => Candidate::Folder { folder: format!("{FOLDER}{name}/"), name, label, stored: None, expectation },
+    }
+}
+
+fn check_count(count: usize) -> Result<(), Error> {
+    if count > SOLUTIONS_MAX {
+        refuse!("there are {count} solutions, and a problem may have {SOLUTIONS_MAX}; remove some");
+    }
+    Ok(())
 }
 
 pub fn read(
@@ -84,41 +107,58 @@ pub fn read(
     is_scored: bool,
     context: Context<'_>,
     spool: &mut Spool,
+    warnings: &mut Vec<String>,
 ) -> Result<(Vec<Solution>, Vec<SkippedSolution>), Error> {
-    if candidates.len() > SOLUTIONS_MAX {
-        refuse!("there are {} solutions, and a problem may have {SOLUTIONS_MAX}; remove some", candidates.len());
-    }
+    check_count(candidates.len())?;
+    // The package's scores mean nothing once an option replaces its points.
+    let applied = |expectation: &Option<Expectation>| {
+        expectation
+            .clone()
+            .map(|one| Expectation { score: one.score.filter(|_| context.options.points.is_none()), ..one })
+    };
     let mut solutions = Vec::new();
     let mut skipped = Vec::new();
     for candidate in candidates {
         match candidate {
             Candidate::Skipped(solution) => skipped.push(solution.clone()),
-            Candidate::Labelled { name, label: Label::PartiallyAccepted, .. }
-            | Candidate::Folder { name, label: Label::PartiallyAccepted, .. }
+            Candidate::Labelled { name, label: Label::PartiallyAccepted, expectation: None, .. }
+            | Candidate::Folder { name, label: Label::PartiallyAccepted, expectation: None, .. }
                 if !is_scored =>
             {
                 skipped.push(SkippedSolution { path: name.clone(), reason: NO_VERDICT.to_owned() });
             }
-            Candidate::Labelled { name, label, source, language } => match program(tree, source, *language, spool)? {
-                Ok(program) => solutions.push(Solution { path: name.clone(), label: *label, program, files: None }),
-                Err(reason) => skipped.push(SkippedSolution { path: name.clone(), reason: reason.to_owned() }),
-            },
-            Candidate::Folder { name, .. } if context.lacks(Feature::FurtherFiles) => {
+            Candidate::Labelled { name, label, source, language, expectation } => {
+                match program(tree, source, *language, spool, warnings)? {
+                    Ok(program) => solutions.push(Solution {
+                        path: name.clone(),
+                        label: *label,
+                        program,
+                        files: None,
+                        expectation: applied(expectation),
+                    }),
+                    Err(reason) => skipped.push(SkippedSolution { path: name.clone(), reason }),
+                }
+            }
+            Candidate::Folder { name, .. } if context.destination.is_heng => {
                 skipped.push(SkippedSolution { path: name.clone(), reason: NEEDS_JUDGER.to_owned() });
             }
-            Candidate::Folder { name, label, folder, stored } => {
+            Candidate::Folder { name, label, folder, stored, expectation } => {
                 let read = match stored {
                     Some((source, files)) => {
                         let files = Some(solution_folder::restore(tree, folder, files, spool)?);
-                        program(tree, source, None, spool)?
-                            .map(|program| Folder { program, files })
-                            .map_err(str::to_owned)
+                        program(tree, source, None, spool, warnings)?.map(|program| Folder { program, files })
                     }
-                    None => solution_folder::read(tree, folder, spool)?,
+                    None => solution_folder::read(tree, folder, spool, warnings)?,
                 };
                 match read {
                     Ok(Folder { program, files }) => {
-                        solutions.push(Solution { path: name.clone(), label: *label, program, files });
+                        solutions.push(Solution {
+                            path: name.clone(),
+                            label: *label,
+                            program,
+                            files,
+                            expectation: applied(expectation),
+                        });
                     }
                     Err(reason) => skipped.push(SkippedSolution { path: name.clone(), reason }),
                 }
@@ -134,21 +174,26 @@ fn program(
     source: &Source,
     language: Option<&str>,
     spool: &mut Spool,
-) -> Result<Result<Program, &'static str>, Error> {
+    warnings: &mut Vec<String>,
+) -> Result<Result<Program, String>, Error> {
     if let Some(program) = source.restore(tree, spool)? {
         return Ok(Ok(program));
     }
     let path = &source.path;
+    let skip = |reason: &str| Ok(Err(reason.to_owned()));
     let language = match language.or(language_of_extension(split_extension(path).1)) {
-        _ if tree.broken_link(path).is_some() => return Ok(Err("its link leads to no file of the problem")),
-        _ if split_extension(path).1 == "py2" => return Ok(Err("it is Python 2")),
-        None => return Ok(Err("its language is not supported")),
-        Some(_) if tree.size(path) > SOURCE_BYTES_MAX as u64 => return Ok(Err("it is too large for a request")),
+        _ if tree.broken_link(path).is_some() => return skip("its link leads to no file of the problem"),
+        _ if split_extension(path).1 == "py2" => return skip("it is Python 2"),
+        None => return skip("its language is not supported"),
+        Some(_) if tree.size(path) > SOURCE_BYTES_MAX as u64 => return skip("it is too large for a request"),
         Some(language) => language,
     };
-    let text = tree.text(path, SOURCE_BYTES_MAX)?;
+    let text = match solution_folder::text(tree, path, warnings)? {
+        Ok(text) => text,
+        Err(reason) => return Ok(Err(reason)),
+    };
     Ok(match programs::options_for(tree, path, language, &text) {
         Ok(options) => Ok(Program { language: language.to_owned(), options, source: spool.add(&text)? }),
-        Err(reason) => Err(reason),
+        Err(reason) => Err(reason.to_owned()),
     })
 }

@@ -3,22 +3,7 @@
 use std::borrow::Cow;
 use std::str::Utf8Error;
 
-use encoding_rs::Decoder;
-
-use crate::source_encoding;
-
-/// A source or a file of settings, with LF and without a byte order mark.
-pub fn decode(bytes: &[u8]) -> String {
-    source_encoding::of(bytes).decode(bytes).0.replace("\r\n", "\n")
-}
-
-/// Like [`decode`], but a file in UTF-8 stays exactly as it is.
-pub fn decode_unless_utf_8(bytes: Vec<u8>) -> String {
-    if source_encoding::of(&bytes) != encoding_rs::UTF_8 {
-        return decode(&bytes);
-    }
-    String::from_utf8(bytes).unwrap_or_else(|error| decode(error.as_bytes()))
-}
+use judge_relay_judging::encoding::{Decoder, Encoding};
 
 /// Settings or a source with LF in place of each CR, if they have no other line end.
 pub fn with_line_feeds(text: &str) -> String {
@@ -27,25 +12,19 @@ pub fn with_line_feeds(text: &str) -> String {
 
 /// A text as an upload would store it in a case.
 pub fn as_test_data(text: String) -> String {
-    let Some(mut converter) = DataConverter::for_file(text.as_bytes()) else { return text };
+    let Some(mut converter) = DataConverter::for_file(text.as_bytes(), None) else { return text };
     String::from_utf8_lossy(&converter.convert(text.as_bytes(), true)).into_owned()
 }
 
-/// Converts one file of test data, chunk by chunk: CRLF becomes LF, and text with a byte order mark becomes UTF-8.
+/// Converts one file of test data, chunk by chunk: CRLF becomes LF, and text in a known encoding becomes UTF-8.
 pub struct DataConverter {
     /// The length of a byte order mark that is still to be dropped.
     mark: usize,
-    form: Form,
+    /// `None` if the bytes need no decoding.
+    decoder: Option<Decoder>,
     /// The last chunk ended with CR.
     holds_return: bool,
     pub has_changed: bool,
-}
-
-enum Form {
-    Bytes,
-    Utf16(Decoder),
-    /// With the function that reads one character. No chunk ends within one.
-    Utf32(fn([u8; 4]) -> u32),
 }
 
 /// Whether the start of a file is text in UTF-16. Binary data may begin like a byte order mark by chance.
@@ -57,41 +36,28 @@ fn is_utf_16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> bool {
 }
 
 impl DataConverter {
-    /// `None` for a binary file: one with a zero byte in its first chunk.
-    pub fn for_file(first_chunk: &[u8]) -> Option<DataConverter> {
-        let (mark, form) = match first_chunk {
-            [0xff, 0xfe, 0, 0, _, _, 0..=0x10, 0, ..] if first_chunk.len().is_multiple_of(4) => {
-                (4, Form::Utf32(u32::from_le_bytes))
-            }
-            [0, 0, 0xfe, 0xff, 0, 0..=0x10, ..] if first_chunk.len().is_multiple_of(4) => {
-                (4, Form::Utf32(u32::from_be_bytes))
-            }
-            [0xff, 0xfe, rest @ ..] if is_utf_16(rest, u16::from_le_bytes) => {
-                (2, Form::Utf16(encoding_rs::UTF_16LE.new_decoder_without_bom_handling()))
-            }
-            [0xfe, 0xff, rest @ ..] if is_utf_16(rest, u16::from_be_bytes) => {
-                (2, Form::Utf16(encoding_rs::UTF_16BE.new_decoder_without_bom_handling()))
-            }
+    /// `None` for a binary file: one with a zero byte in its first chunk. A file without a byte order mark is decoded
+    /// from the `code_page`, if there is one.
+    pub fn for_file(first_chunk: &[u8], code_page: Option<Encoding>) -> Option<DataConverter> {
+        let (mark, encoding) = match first_chunk {
+            [0xff, 0xfe, rest @ ..] if is_utf_16(rest, u16::from_le_bytes) => (0, Encoding::marked(first_chunk)),
+            [0xfe, 0xff, rest @ ..] if is_utf_16(rest, u16::from_be_bytes) => (0, Encoding::marked(first_chunk)),
             _ if first_chunk.contains(&0) => return None,
-            [0xef, 0xbb, 0xbf, ..] => (3, Form::Bytes),
-            _ => (0, Form::Bytes),
+            [0xef, 0xbb, 0xbf, ..] => (3, None),
+            _ => (0, code_page),
         };
-        Some(DataConverter { has_changed: mark > 0, mark, form, holds_return: false })
+        let decoder = encoding.map(Encoding::new_decoder);
+        Some(DataConverter { has_changed: mark > 0 || decoder.is_some(), mark, decoder, holds_return: false })
     }
 
     pub fn convert<'a>(&mut self, chunk: &'a [u8], is_last: bool) -> Cow<'a, [u8]> {
         let chunk = &chunk[std::mem::take(&mut self.mark)..];
-        let bytes = match &mut self.form {
-            Form::Bytes => Cow::Borrowed(chunk),
-            Form::Utf16(decoder) => {
-                // With this capacity the decoder takes the whole chunk.
-                let mut text = String::with_capacity(decoder.max_utf8_buffer_length(chunk.len()).unwrap_or_default());
-                let (_is_done, _read, _has_replaced) = decoder.decode_to_string(chunk, &mut text, is_last);
+        let bytes = match &mut self.decoder {
+            None => Cow::Borrowed(chunk),
+            Some(decoder) => {
+                let mut text = String::new();
+                decoder.append(chunk, is_last, &mut text, |_| char::REPLACEMENT_CHARACTER);
                 Cow::Owned(text.into_bytes())
-            }
-            Form::Utf32(number) => {
-                let character = |unit: &[u8; 4]| char::from_u32(number(*unit)).unwrap_or(char::REPLACEMENT_CHARACTER);
-                Cow::Owned(chunk.as_chunks().0.iter().map(character).collect::<String>().into_bytes())
             }
         };
         if !self.holds_return && !bytes.contains(&b'\r') {

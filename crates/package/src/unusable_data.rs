@@ -1,10 +1,8 @@
 //! Rejects test data that would fail every correct program. The option `keep_bytes` says that it's meant.
 
 use crate::draft::Draft;
-use crate::flat_zip::{CHUNK_BYTES, next_chunk};
-use crate::text::{DataConverter, Utf8Check};
 use crate::tree::Tree;
-use crate::{Error, refuse, some_of};
+use crate::{Error, data_encoding, refuse, some_of};
 
 /// How the files begin that Git LFS and git-annex leave in place of the content.
 const POINTER_STARTS: [&str; 2] = ["version https://git-lfs.github.com/spec/", "/annex/objects/"];
@@ -38,29 +36,13 @@ pub fn check(tree: &Tree, draft: &Draft) -> Result<(), Error> {
         );
     }
     // A package's answers were written by its own solutions, in whatever encoding those print.
-    for path in answers().filter(|_| draft.is_pairs) {
-        if is_in_code_page(tree, path)? {
+    for path in answers().filter(|_| draft.is_pairs && tree.encoding.is_none()) {
+        if let Some(line) = data_encoding::first_invalid_line(tree, path, None)? {
             refuse!(
-                "the answer {path} isn't text in UTF-8, which programs print; convert it, or confirm it with the \
-                 option keep_bytes"
+                "line {line} of the answer {path} isn't valid UTF-8, which programs print; save it as UTF-8, name its \
+                 encoding with the option encoding, or confirm it with the option keep_bytes"
             );
         }
     }
     Ok(())
-}
-
-/// Whether a file is text that the upload can't convert to UTF-8.
-fn is_in_code_page(tree: &Tree, path: &str) -> Result<bool, Error> {
-    let mut reader = tree.reader(path)?;
-    let mut chunk = next_chunk(&mut reader, path)?;
-    let Some(mut converter) = DataConverter::for_file(&chunk) else { return Ok(false) };
-    let mut utf_8 = Utf8Check::default();
-    loop {
-        let is_last = chunk.len() < CHUNK_BYTES;
-        utf_8.feed(&converter.convert(&chunk, is_last), |_| ());
-        if is_last {
-            return Ok(!utf_8.has_passed());
-        }
-        chunk = next_chunk(&mut reader, path)?;
-    }
 }

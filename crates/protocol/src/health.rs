@@ -83,7 +83,6 @@ impl HealthCause {
 
 /// A cause, and what the store said.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "StoredFault", into = "StoredFault")]
 pub struct StoreFault {
     /// What is wrong.
     pub cause: HealthCause,
@@ -97,38 +96,6 @@ impl From<HealthCause> for StoreFault {
     }
 }
 
-/// A [`StoreFault`] as it is stored.
-#[derive(Serialize, Deserialize)]
-struct StoredFault {
-    /// A cause that 0.11.0 knows. It would report any other as an internal error that refuses submissions.
-    cause: HealthCause,
-    /// The cause, if it is newer than that.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    exact_cause: Option<HealthCause>,
-    detail: Option<String>,
-    /// A replica of 0.8.0 stores [`HealthCause::ReadsOverloaded`] as `starting`, with this mark.
-    #[serde(default, skip_serializing)]
-    reads_overloaded: bool,
-}
-
-impl From<StoredFault> for StoreFault {
-    fn from(StoredFault { cause, exact_cause, detail, reads_overloaded }: StoredFault) -> StoreFault {
-        let cause = exact_cause.filter(|exact| *exact != HealthCause::Internal).unwrap_or(cause);
-        StoreFault { cause: if reads_overloaded { HealthCause::ReadsOverloaded } else { cause }, detail }
-    }
-}
-
-impl From<StoreFault> for StoredFault {
-    fn from(StoreFault { cause, detail }: StoreFault) -> StoredFault {
-        let known = match cause {
-            HealthCause::PostgresRestarting => HealthCause::PostgresUnreachable,
-            HealthCause::RedisError => HealthCause::RedisUnreachable,
-            other => other,
-        };
-        StoredFault { cause: known, exact_cause: (known != cause).then_some(cause), detail, reads_overloaded: false }
-    }
-}
-
 /// The troubles of one process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HealthReport {
@@ -136,28 +103,4 @@ pub struct HealthReport {
     pub hostname: String,
     /// At most one that refuses submissions, one that refuses reads, and one of Redis.
     pub troubles: Vec<StoreFault>,
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn a_new_cause_is_stored_so_that_older_replicas_blame_the_same_store() {
-        let fault = StoreFault::from(HealthCause::RedisError);
-        let stored = json!(fault);
-        assert_eq!(stored["cause"], "redis_unreachable");
-        assert_eq!(serde_json::from_value::<StoreFault>(stored).unwrap(), fault);
-    }
-
-    #[test]
-    fn refused_reads_are_read_in_both_forms() {
-        let fault = StoreFault::from(HealthCause::ReadsOverloaded);
-        let with_mark = json!({"cause": "starting", "detail": null, "reads_overloaded": true});
-        for stored in [json!(fault), with_mark] {
-            assert_eq!(serde_json::from_value::<StoreFault>(stored).unwrap(), fault);
-        }
-    }
 }

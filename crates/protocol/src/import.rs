@@ -224,7 +224,7 @@ pub fn decide(item: &OldSubmission, stored: &StoredRow, policy: &ImportPolicy) -
             let now = item.hashes();
             let has_new_request = now.request.is_some() && now.request != before.request;
             let has_new_score = now.score.is_some() && now.score != before.score;
-            // Releases up to 0.7.0 ignored scores and sources. Their files stay valid, so neither refuses a row.
+            // Scores and sources are optional, so a change in either doesn't reject the row.
             let conflicts = now.result != before.result || has_new_request && item.request.is_some();
             if now.identity != before.identity {
                 RowDecision::Refuse(RowRefusal::OtherIdentity(id))

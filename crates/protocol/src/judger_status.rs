@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use judge_relay_judging::job::Features;
 use judge_relay_judging::languages::KnownLanguage;
 use serde::{Deserialize, Serialize};
 use url::form_urlencoded;
@@ -102,7 +101,6 @@ pub struct JudgerStatus {
     pub sandboxes: Vec<SandboxStatus>,
     /// The names of the sandboxes that were recently removed on purpose: they still worked after losing their address.
     pub removed_sandboxes: Vec<String>,
-    pub features: Features,
     /// All jobs that it holds.
     pub jobs: Vec<HeldJob>,
     /// The number of [blocked](JobState::Blocked) jobs, by the language that they wait for.
@@ -115,7 +113,7 @@ pub struct JudgerStatus {
     pub service: Option<ServiceProbe>,
     /// At most one for the files that jobs wait for, and one for results.
     pub link_failures: Vec<LinkFailure>,
-    /// The files that stuck jobs wait for, unless they are arriving. Empty from a judger of 0.8.0.
+    /// The files that stuck jobs wait for, unless they are arriving.
     pub failing_transfers: Vec<FailingTransfer>,
 }
 
@@ -131,7 +129,7 @@ pub struct HeldJob {
     /// The id of the attempt.
     pub id: Uuid,
     pub state: JobState,
-    /// What it lacks, if it is [stuck or delayed](crate::flow::deferral). A judger of 0.8.0 does not say.
+    /// What it lacks, if it is [stuck or delayed](crate::flow::deferral).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing: Option<Missing>,
 }

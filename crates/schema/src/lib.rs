@@ -6,7 +6,6 @@ diesel::table! {
         instance_id -> Uuid,
         actor -> Text,
         what -> Text,
-        ordered_by -> Text,
         ordered_at -> Timestamptz,
         obeyed_at -> Nullable<Timestamptz>,
     }
@@ -49,6 +48,7 @@ diesel::table! {
         error -> Nullable<Text>,
         roster -> Nullable<Jsonb>,
         evidence -> Nullable<Jsonb>,
+        languages -> Nullable<Jsonb>,
     }
 }
 
@@ -167,7 +167,6 @@ diesel::table! {
         heartbeat_at -> Timestamptz,
         troubles -> Jsonb,
         awaits_decision -> Bool,
-        features -> Array<Text>,
         requires_fsync -> Bool,
     }
 }
@@ -227,17 +226,6 @@ diesel::table! {
 }
 
 diesel::table! {
-    names (tenant, kind, id, version) {
-        tenant -> Text,
-        kind -> Text,
-        id -> Text,
-        version -> Int8,
-        name -> Nullable<Text>,
-        search_text -> Nullable<Text>,
-    }
-}
-
-diesel::table! {
     operator_actions (id) {
         id -> Uuid,
         actor -> Text,
@@ -263,7 +251,6 @@ diesel::table! {
         cause -> Text,
         fair_tag -> Int8,
         payload -> Jsonb,
-        headers -> Jsonb,
         occurred_at -> Timestamptz,
         available_at -> Timestamptz,
         claimed_by -> Nullable<Uuid>,
@@ -344,6 +331,7 @@ diesel::table! {
         is_shadow -> Bool,
         repeat -> Int4,
         patch_parts -> Nullable<Array<Text>>,
+        item_counts -> Nullable<Jsonb>,
     }
 }
 
@@ -367,9 +355,7 @@ diesel::table! {
         disposition -> Text,
         reason -> Nullable<Text>,
         body -> Bytea,
-        body_hash -> Bytea,
         report -> Nullable<Jsonb>,
-        report_sanitised -> Bool,
         via -> Text,
         received_at -> Timestamptz,
         applied_at -> Timestamptz,
@@ -419,7 +405,6 @@ diesel::table! {
         id -> Uuid,
         tenant -> Text,
         idempotency_key -> Text,
-        body_hash -> Bytea,
         external_id -> Nullable<Text>,
         user_id -> Text,
         problem_id -> Text,
@@ -448,6 +433,7 @@ diesel::table! {
         excluded_at -> Nullable<Timestamptz>,
         exclusion_reason -> Nullable<Text>,
         score -> Nullable<Numeric>,
+        max_score -> Nullable<Numeric>,
     }
 }
 
@@ -455,8 +441,8 @@ diesel::table! {
     #[sql_name = "submissions"]
     submissions_rest (id) {
         id -> Uuid,
-        max_score -> Nullable<Numeric>,
         group_scores -> Nullable<Jsonb>,
+        is_disqualified -> Bool,
     }
 }
 
@@ -471,11 +457,11 @@ pub mod submissions {
         type Count = Once;
     }
 
-    pub use super::submissions_rest::max_score;
-    impl diesel::SelectableExpression<table> for max_score {}
-
     pub use super::submissions_rest::group_scores;
     impl diesel::SelectableExpression<table> for group_scores {}
+
+    pub use super::submissions_rest::is_disqualified;
+    impl diesel::SelectableExpression<table> for is_disqualified {}
 }
 
 diesel::table! {
@@ -532,6 +518,7 @@ pub const TABLES: &[&str] = &[
     "api_tokens",
     "archive_queue",
     "archive_switch",
+    "chosen_submissions",
     "consumer_groups",
     "controller_reports",
     "controller_state",
@@ -542,6 +529,7 @@ pub const TABLES: &[&str] = &[
     "data_losses",
     "dead_letters",
     "deployment_marks",
+    "disqualifications",
     "enqueue_bindings",
     "erased_submissions",
     "event_log",
@@ -554,7 +542,8 @@ pub const TABLES: &[&str] = &[
     "expired_submission_times",
     "feed_readers",
     "first_accepts",
-    "graded_submissions",
+    "grading_confirmations",
+    "hand_ins",
     "import_runs",
     "imported_submissions",
     "instance_actors",
@@ -576,6 +565,7 @@ pub const TABLES: &[&str] = &[
     "own_events",
     "problem_file_chunks",
     "problem_files",
+    "problem_scales",
     "problem_stats",
     "problem_version_files",
     "problem_versions",

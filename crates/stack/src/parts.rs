@@ -161,6 +161,10 @@ impl PrivateStack {
         self.postgres.is_some()
     }
 
+    pub fn has_own_judger(&self) -> bool {
+        self.judger.is_some()
+    }
+
     pub fn database_url(&self) -> &str {
         self.variables.get("DATABASE_URL").unwrap_or_default()
     }

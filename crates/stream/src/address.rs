@@ -41,7 +41,7 @@ impl Address {
             "redis+sentinel" | "rediss+sentinel" => {
                 sentinels(rest, has_tls, &login(parameter("sentinel_user"), parameter("sentinel_password")))?
             }
-            _ => bail!("must begin with redis://, rediss://, redis+unix://, redis+sentinel:// or rediss+sentinel://"),
+            _ => bail!("must begin with redis://, rediss://, unix://, redis+sentinel:// or rediss+sentinel://"),
         };
         let tls = StoreTls {
             ca_file: parameter("sslrootcert").filter(|path| path != "system").map(PathBuf::from),

@@ -1,6 +1,12 @@
 //! Splits one record of delimited text into cells.
 //!
-//! The `csv` crate knows no escapes outside quotes, which MySQL writes, and lets an unclosed quote swallow later rows.
+//! We don't use the `csv` crate here, because it would misread three kinds of files without reporting an error:
+//!
+//! * An unclosed quote joins all the rows up to the next quote.
+//! * In `a, "b, c"`, the space turns the quotes into text, so the second cell is split in two.
+//! * It doesn't translate the backslash escapes of `mysql -B`, `INTO OUTFILE` and PostgreSQL's `COPY`.
+//!
+//! Correcting for these means parsing each record a second time, which takes as much code as splitting it.
 
 use super::{Escapes, Quotes};
 
@@ -25,7 +31,7 @@ pub(super) struct Record {
     /// Does a quoted cell have content that writers enclose in quotes?
     has_needed_quotes: bool,
     /// Is there a quote in a cell that is not quoted?
-    has_bare_quote: bool,
+    pub(super) has_bare_quote: bool,
 }
 
 pub(super) fn can_separate(byte: u8) -> bool {

@@ -1,4 +1,7 @@
 //! JSON objects, one per line or in an array. Numbers keep their text, so large ids stay exact.
+//!
+//! `serde_json` parses each object. We step over the text between the objects ourselves, because its stream ends at the
+//! first broken line and treats an array as a single value, which would have to fit into memory.
 
 use std::fmt;
 

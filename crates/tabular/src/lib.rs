@@ -23,6 +23,8 @@ pub use sheet::{Sheet, SheetRow};
 pub use time::Zone;
 pub use write::{BOM, csv_line};
 
+use judge_relay_judging::encoding::InvalidText;
+
 use self::columns::Columns;
 use self::delimited::Table;
 pub use self::status::status_named;
@@ -34,6 +36,9 @@ pub enum Error {
     /// The input failed.
     #[error("the file cannot be read: {0}")]
     Io(#[from] std::io::Error),
+    /// The file is in another encoding, or it's damaged.
+    #[error("{0}; save the file as UTF-8, or name its encoding with --encoding")]
+    Encoding(InvalidText),
     /// The cause, and what to do.
     #[error("{0}")]
     Format(String),
@@ -100,6 +105,7 @@ impl<'a> Reader<'a> {
     pub fn new(input: impl Read + 'a, columns: &'static [Column], options: &TableOptions) -> Result<Self, Error> {
         let columns = Columns::new(columns, options)?;
         let (mut text, mut notes) = (Text::new(Box::new(input), options.encoding)?, Notes::default());
+        text.check_assumed_encoding()?;
         let table = if text.rest().trim().is_empty() || json::is_json(text.rest()) {
             json::check_mapped(text.rest(), &columns)?;
             None
@@ -112,7 +118,7 @@ impl<'a> Reader<'a> {
     /// The notes on the rows so far.
     pub fn notes(&self) -> Notes {
         let format = self.table.as_ref().map_or_else(|| "JSON".to_owned(), Table::describe);
-        Notes { format: format!("{format}, {}", self.text.describe()), ..self.notes.clone() }
+        Notes { format: format!("{format}, {}", self.text.encoding), ..self.notes.clone() }
     }
 
     /// The extension and the first line of a file for [`Row::refused`]. It can be read with the same options.
@@ -143,10 +149,10 @@ impl Iterator for Reader<'_> {
         if self.has_failed {
             return None;
         }
-        let row = match &mut self.table {
+        let row = self.text.check_assumed_encoding().and_then(|()| match &mut self.table {
             Some(table) => table.next(&mut self.text, &self.columns, &mut self.notes),
             None => json::next(&mut self.text, &self.columns, &mut self.notes),
-        };
+        });
         self.has_failed = row.is_err();
         row.transpose()
     }

@@ -1,7 +1,7 @@
 //! The options of commands that read a table.
 
 use clap::{Args, ValueEnum};
-use encoding_rs::Encoding;
+use judge_relay_judging::encoding::Encoding;
 use judge_relay_protocol::import::ForeignStatus as Status;
 
 use super::Zone;
@@ -35,10 +35,9 @@ pub struct TableOptions {
     /// Use this online judge's numeric status codes.
     #[arg(long, value_enum, value_name = "JUDGE", help_heading = HEADING)]
     pub status_codes: Option<StatusCodes>,
-    /// The encoding to use if the file doesn't have a byte order mark, such as utf-8, gbk or windows-1252 [default:
-    /// detected]
-    #[arg(long, value_parser = encoding, help_heading = HEADING)]
-    pub encoding: Option<&'static Encoding>,
+    /// The encoding to use if the file doesn't have a byte order mark, such as gbk or windows-1252 [default: utf-8]
+    #[arg(long, help_heading = HEADING)]
+    pub encoding: Option<Encoding>,
     /// The character that separates cells, or `tab` [default: detected]
     #[arg(long, value_parser = separator, help_heading = HEADING)]
     pub separator: Option<u8>,
@@ -97,11 +96,6 @@ fn pair(text: &str) -> Result<(String, String), String> {
 fn status(text: &str) -> Result<(String, Status), String> {
     let (code, name) = pair(text)?;
     Ok((code, super::status_named(&name)?))
-}
-
-fn encoding(label: &str) -> Result<&'static Encoding, &'static str> {
-    Encoding::for_label_no_replacement(label.as_bytes())
-        .ok_or("must be an encoding such as utf-8, utf-16le, gbk, big5, shift_jis or windows-1252")
 }
 
 fn separator(text: &str) -> Result<u8, &'static str> {

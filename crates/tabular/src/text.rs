@@ -2,8 +2,7 @@
 
 use std::io::{self, Read};
 
-use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
-use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use judge_relay_judging::encoding::{Decoder, Encoding, InvalidText};
 
 use super::Error;
 
@@ -31,10 +30,11 @@ const UNSUPPORTED: &[(&[u8], &str)] = &[
 
 pub(super) struct Text<'a> {
     input: Box<dyn Read + 'a>,
-    /// `None` while the input has been ASCII, which may last for most of a file.
-    decoder: Option<Decoder>,
-    /// If the encoding is a guess: the first text that depends on it.
-    pub(super) guessed_sample: Option<String>,
+    pub(super) encoding: Encoding,
+    /// Whether the encoding is UTF-8 only because neither the file nor the user has named one.
+    is_assumed: bool,
+    decoder: Decoder,
+    has_invalid_bytes: bool,
     window: String,
     start: usize,
     /// Does the window reach the end of the input?
@@ -51,11 +51,25 @@ pub(super) struct Text<'a> {
 }
 
 impl<'a> Text<'a> {
-    pub(super) fn new(input: Box<dyn Read + 'a>, encoding: Option<&'static Encoding>) -> Result<Self, Error> {
+    pub(super) fn new(mut input: Box<dyn Read + 'a>, named: Option<Encoding>) -> Result<Self, Error> {
+        let start = read_chunk(&mut input)?;
+        if let Some((_, what)) = UNSUPPORTED.iter().find(|(magic, _)| start.starts_with(magic)) {
+            return Err(Error::Format(format!("the file is {what}")));
+        }
+        // We write refused rows in UTF-8, and JSON has no byte order mark.
+        let own = start.starts_with(b"{\"refused_line\":").then_some(Encoding::UTF_8);
+        let known = Encoding::marked(&start).or(own).or(named);
+        let encoding = known.unwrap_or(Encoding::UTF_8);
+        if encoding.is_ascii_compatible() && start.iter().take(2).any(|byte| *byte == 0) {
+            let advice = "if the file is in UTF-16, pass --encoding utf-16le or --encoding utf-16be";
+            return Err(Error::Format(format!("line 1 contains a zero byte; {advice}")));
+        }
         let mut text = Text {
             input,
-            decoder: None,
-            guessed_sample: None,
+            encoding,
+            is_assumed: known.is_none(),
+            decoder: encoding.new_decoder(),
+            has_invalid_bytes: false,
             window: String::new(),
             start: 0,
             is_complete: false,
@@ -65,15 +79,7 @@ impl<'a> Text<'a> {
             bytes_read: 0,
             consumed: 0,
         };
-        let bytes = text.read()?;
-        if let Some((_, what)) = UNSUPPORTED.iter().find(|(magic, _)| bytes.starts_with(magic)) {
-            return Err(Error::Format(format!("the file is {what}")));
-        }
-        let marked = Encoding::for_bom(&bytes).map(|(encoding, _)| encoding);
-        // We write refused rows in UTF-8, and JSON has no byte order mark.
-        let marked = marked.or(bytes.starts_with(b"{\"refused_line\":").then_some(UTF_8));
-        text.decoder = marked.or(encoding).or_else(|| utf_16(&bytes)).map(Encoding::new_decoder);
-        text.decode(bytes)?;
+        text.append(&start);
         text.advance(0)?;
         // `mysql -B` writes the CRLF in a value as CR and `\n`.
         if text.first_line().trim_end().split_once('\r').is_some_and(|(_, next)| !next.starts_with('\\')) {
@@ -82,12 +88,16 @@ impl<'a> Text<'a> {
         Ok(text)
     }
 
-    pub(super) fn describe(&self) -> String {
-        let name = self.decoder.as_ref().map_or(UTF_8, Decoder::encoding).name();
-        match &self.guessed_sample {
-            Some(sample) => format!("{name} (a guess; pass --encoding if {sample:?} looks wrong)"),
-            None => name.to_owned(),
+    /// Fails once there's evidence against an assumed encoding. Refusing only the invalid rows wouldn't be enough,
+    /// because a short text in another encoding can be valid UTF-8 by chance.
+    pub(super) fn check_assumed_encoding(&self) -> Result<(), Error> {
+        if !self.is_assumed || !self.has_invalid_bytes {
+            return Ok(());
         }
+        let valid_lines = self.lines().position(|line| line.contains(INVALID)).unwrap_or(0);
+        let invalid = InvalidText { line: self.line as usize + valid_lines, encoding: self.encoding };
+        let advice = "If the file is UTF-8 and only a few values are damaged, pass --encoding utf-8";
+        Err(Error::Format(format!("{}. {advice}", Error::Encoding(invalid))))
     }
 
     /// The offset of the window in the input. It is an estimate if decoding changes the length.
@@ -122,8 +132,8 @@ impl<'a> Text<'a> {
             self.window.drain(..std::mem::take(&mut self.start));
         }
         while !self.is_complete && self.rest().len() < WINDOW_BYTES {
-            let bytes = self.read()?;
-            self.decode(bytes)?;
+            let chunk = read_chunk(&mut self.input)?;
+            self.append(&chunk);
         }
         Ok(())
     }
@@ -143,69 +153,19 @@ impl<'a> Text<'a> {
         self.line - u64::from(!self.is_inside_line)
     }
 
-    fn read(&mut self) -> io::Result<Vec<u8>> {
-        let mut bytes = Vec::new();
-        if !self.is_complete {
-            let count = self.input.by_ref().take(CHUNK_BYTES).read_to_end(&mut bytes)? as u64;
-            self.bytes_read += count;
-            self.is_complete = count < CHUNK_BYTES;
-        }
-        Ok(bytes)
-    }
-
-    fn decode(&mut self, mut bytes: Vec<u8>) -> io::Result<()> {
-        if self.decoder.is_none() && !bytes.is_ascii() {
-            // The first such byte may be the last of its chunk.
-            bytes.extend(self.read()?);
-            let encoding = guess(&bytes, self.is_complete);
-            self.guessed_sample = (encoding != UTF_8).then(|| sample(&bytes, encoding));
-            self.decoder = Some(encoding.new_decoder_without_bom_handling());
-        }
-        let Some(decoder) = &mut self.decoder else {
-            self.window.push_str(&String::from_utf8_lossy(&bytes));
-            return Ok(());
-        };
-        let (mut bytes, mut part) = (&bytes[..], String::with_capacity(4096));
-        loop {
-            let (result, read) = decoder.decode_to_string_without_replacement(bytes, &mut part, self.is_complete);
-            bytes = &bytes[read..];
-            self.window.push_str(&part);
-            part.clear();
-            match result {
-                DecoderResult::InputEmpty => return Ok(()),
-                DecoderResult::OutputFull => {}
-                DecoderResult::Malformed(..) => self.window.push(INVALID),
-            }
-        }
+    /// Decodes a chunk into the window. Only the last chunk is shorter than `CHUNK_BYTES`.
+    fn append(&mut self, chunk: &[u8]) {
+        self.bytes_read += chunk.len() as u64;
+        self.is_complete = (chunk.len() as u64) < CHUNK_BYTES;
+        self.decoder.append(chunk, self.is_complete, &mut self.window, |_| {
+            self.has_invalid_bytes = true;
+            INVALID
+        });
     }
 }
 
-/// Recognises UTF-16 without a byte order mark by the zero halves of its ASCII characters.
-fn utf_16(bytes: &[u8]) -> Option<&'static Encoding> {
-    let start = &bytes[..bytes.len().min(1024)];
-    let has_zeros = |half| start.iter().skip(half).step_by(2).filter(|byte| **byte == 0).count() * 4 > start.len();
-    match (has_zeros(0), has_zeros(1)) {
-        (true, false) => Some(UTF_16BE),
-        (false, true) => Some(UTF_16LE),
-        _ => None,
-    }
-}
-
-/// A few invalid bytes do not rule out UTF-8: they damage only their own rows.
-fn guess(bytes: &[u8], is_last: bool) -> &'static Encoding {
-    let whole = if is_last { bytes } else { &bytes[..bytes.iter().rposition(u8::is_ascii).unwrap_or(0)] };
-    let runs = || whole.split(u8::is_ascii).filter(|run| !run.is_empty());
-    if runs().filter(|run| str::from_utf8(run).is_err()).count() * 2 <= runs().count() {
-        return UTF_8;
-    }
-    let mut detector = EncodingDetector::new(Iso2022JpDetection::Allow);
-    detector.feed(bytes, is_last);
-    detector.guess(None, Utf8Detection::Deny)
-}
-
-/// The first word that is not ASCII.
-fn sample(bytes: &[u8], encoding: &'static Encoding) -> String {
-    let (text, _) = encoding.decode_without_bom_handling(bytes);
-    let mut words = text.split(|c: char| c.is_ascii() && !c.is_alphanumeric());
-    words.find(|word| !word.is_ascii()).unwrap_or_default().chars().take(20).collect()
+fn read_chunk(input: impl Read) -> io::Result<Vec<u8>> {
+    let mut chunk = Vec::new();
+    input.take(CHUNK_BYTES).read_to_end(&mut chunk)?;
+    Ok(chunk)
 }

@@ -1,4 +1,7 @@
 //! Times as databases, spreadsheets and programs print them. The zone and the order of day and month are never guessed.
+//!
+//! chrono parses the numbers and the names. We find the parts ourselves, because chrono needs one format for each
+//! combination of order, punctuation and filler words, and it doesn't accept offsets such as `+8` or `GMT+5:30`.
 
 use std::str::FromStr;
 
@@ -167,10 +170,6 @@ fn date(text: &str, order: Option<DateOrder>) -> Result<NaiveDate, &'static str>
 }
 
 fn ymd(year: &str, month: &str, day: &str) -> Option<NaiveDate> {
-    let year = match (year.len(), year.parse().ok()?) {
-        (2, year @ 0..70) => 2000 + year,
-        (2, year) => 1900 + year,
-        (_, year) => year,
-    };
-    NaiveDate::from_ymd_opt(year, month.parse().ok()?, day.parse().ok()?)
+    let format = if year.len() == 2 { "%y %m %d" } else { "%Y %m %d" };
+    NaiveDate::parse_from_str(&format!("{year} {month} {day}"), format).ok()
 }

@@ -1,4 +1,7 @@
 //! Writes CSV that is safe to open in a spreadsheet, and refused rows that can be corrected and read again.
+//!
+//! We don't use the `csv` crate's writer, because it would leave `a;=b` unquoted. A spreadsheet that splits at
+//! semicolons would then find a formula in it.
 
 use serde_json::json;
 

@@ -57,9 +57,7 @@
 {{- define "judge-relay.ownVariables" }}
 {{- $name := include "judge-relay.name" . }}
 JUDGE_RELAY_LISTEN: "[::]:8080"
-{{- if .Values.separateProbePort }}
 JUDGE_RELAY_PROBE_LISTEN: "[::]:8081"
-{{- end }}
 JUDGE_RELAY_DATABASE_CONNECTIONS: {{ int .Values.database.connectionsPerReplica }}
 {{- if or .Values.trial.enabled (not (hasKey (merge dict .Values.env .Values.secrets .Values.secretKeys) "BASE_URL")) }}
 BASE_URL: http://{{ $name }}.$(POD_NAMESPACE).svc:8080

@@ -71,18 +71,18 @@ spec:
               exec: { command: [sleep, "5"] }
           # Not /readyz: a restart does not help a replica that waits for PostgreSQL or migrates it.
           startupProbe:
-            httpGet: { path: /healthz, port: {{ if .Values.separateProbePort }}probes{{ else }}http{{ end }} }
+            httpGet: { path: /healthz, port: probes }
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 30
           readinessProbe:
-            httpGet: { path: /readyz, port: {{ if .Values.separateProbePort }}probes{{ else }}http{{ end }} }
+            httpGet: { path: /readyz, port: probes }
             periodSeconds: 3
             timeoutSeconds: 2
             failureThreshold: 2
           # Only for a process that no longer answers. It restarts its own actors, and exits if that does not help.
           livenessProbe:
-            httpGet: { path: /healthz, port: {{ if .Values.separateProbePort }}probes{{ else }}http{{ end }} }
+            httpGet: { path: /healthz, port: probes }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3

@@ -3,6 +3,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.net.URI;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.OffsetDateTime;
 import java.util.Set;
@@ -14,7 +15,7 @@ record Events(String relayUrl, String token) {
   private static final Set<String> TYPES =
       Set.of("SubmissionJudged", "SubmissionParked", "SubmissionCancelled");
 
-  /** Stores the event's id and its effects in the caller's transaction. */
+  /** Stores the event's effects in the caller's transaction. */
   void applyOnce(Connection database, byte[] body) throws IOException, SQLException {
     JsonNode event = JSON.readTree(body);
     String type = event.path("type").asText();
@@ -23,31 +24,45 @@ record Events(String relayUrl, String token) {
       return;
     }
     long id = Long.parseLong(externalId);
-    String remember = "insert into seen_events values (?::uuid) on conflict do nothing";
     // The lock makes concurrent events of one solution take turns.
     try (var lock = Sql.prepare(database, "select * from solutions where id = ? for update", id)) {
       var row = lock.executeQuery();
-      if (!row.next() || Sql.update(database, remember, event.get("id").asText()) == 0) {
-        return;
-      }
-      Sql.update(database, "insert into history values (?, ?)", id, type);
-
-      var time = OffsetDateTime.parse(event.get("timestamp").asText());
-      var storedTime = row.getObject("event_at", OffsetDateTime.class);
-      long sequence = event.get("sequence").asLong();
-      boolean hasHigherSequence = sequence > row.getLong("event_sequence");
-      if (time.isAfter(storedTime) || time.isEqual(storedTime) && hasHigherSequence) {
-        String advance = "update solutions set event_at = ?, event_sequence = ? where id = ?";
-        Sql.update(database, advance, time, sequence, id);
-        Outcome.ofEvent(type, event.get("data"), row.getBoolean("excluded")).store(database, id);
-      } else if (hasHigherSequence) {
-        // Time and sequence disagree after a loss of data, so the current state decides.
-        JsonNode current = lookUp(id);
-        if (current != null) {
-          Outcome.ofSubmission(current).store(database, id);
-        }
+      if (row.next()) {
+        String remember = "insert into history values (?::uuid, ?, ?) on conflict do nothing";
+        Sql.update(database, remember, event.get("id").asText(), id, type);
+        update(database, row, event);
       }
     }
+  }
+
+  private void update(Connection database, ResultSet row, JsonNode event)
+      throws IOException, SQLException {
+    long id = row.getLong("id");
+    String type = event.get("type").asText();
+    var time = OffsetDateTime.parse(event.get("timestamp").asText());
+    long sequence = event.get("sequence").asLong();
+    boolean isLater = time.isAfter(row.getObject("event_at", OffsetDateTime.class));
+    boolean isHigher = sequence > row.getLong("event_sequence");
+    if (!isLater && !isHigher) {
+      return;
+    }
+    boolean isNewVerdict = type.equals("SubmissionJudged") && isLater && isHigher;
+    JsonNode current = isNewVerdict ? null : lookUp(id);
+    if (current != null) {
+      Outcome.ofSubmission(current).store(database, id);
+      advance(database, id, OffsetDateTime.parse(current.get("updated_at").asText()), sequence);
+    } else if (isLater) {
+      Outcome.ofEvent(type, event.get("data"), row.getBoolean("excluded")).store(database, id);
+    }
+    advance(database, id, time, sequence);
+  }
+
+  /** Moves the row's marker forward. */
+  private static void advance(Connection database, long id, OffsetDateTime time, long sequence)
+      throws SQLException {
+    String marker =
+        "event_at = greatest(event_at, ?), event_sequence = greatest(event_sequence, ?)";
+    Sql.update(database, "update solutions set " + marker + " where id = ?", time, sequence, id);
   }
 
   /** Returns the solution's newest submission, or null. */

@@ -10,15 +10,14 @@ create table solutions (
     score double precision,
     -- An operator has excluded the submission. It keeps its verdict, but does not count.
     excluded boolean not null default false,
-    -- The newest event that has been applied.
+    -- The marker, which records the events that the row already reflects.
     event_at timestamptz not null default 'epoch',
     event_sequence bigint not null default 0
 );
 
 -- Stands for whatever your site must do once for each event.
 create table history (
+    event_id uuid primary key,
     solution_id bigint not null references solutions,
     event_type text not null
 );
-
-create table seen_events (id uuid primary key);

@@ -5,28 +5,16 @@ import os
 import sys
 import time
 import uuid
-from dataclasses import dataclass
-from datetime import UTC, datetime
+from datetime import UTC
 from pathlib import Path
 from typing import Any
 
 import pymysql
-from judge_relay import Relay, RelayError, SubmissionState, payload_of
+from judge_relay import Relay, RelayError, RowUpdate, payload_of
 from judge_relay.schema import Event, SourceSubmissionBody, SubmissionJudgedData
-
-EVENT_TYPES = {"SubmissionJudged", "SubmissionParked", "SubmissionCancelled"}
 
 relay = Relay(os.environ["RELAY"], os.environ["TOKEN"], retry_seconds=math.inf)
 database = pymysql.connect(read_default_file=os.environ["MYSQL_OPTIONS"], charset="utf8mb4", autocommit=True)
-
-
-@dataclass
-class Outcome:
-    state: str
-    verdict: str | None
-    score: float | None
-    max_score: float | None
-    excluded: bool
 
 
 def sql(statement: str, *values: object) -> list[dict[str, Any]]:
@@ -68,58 +56,23 @@ def deliver(row: dict[str, Any]) -> None:
 
 
 def apply_once(event: Event) -> None:
-    """Step 3: commits the event's id together with its effects."""
+    """Step 3: stores what the event changes, while the row is locked."""
+    key = event["data"].get("external_id")
     sql("begin")
-    rows = sql("select * from submissions where id = %s for update", event["data"]["external_id"])
-    if rows and not sql("select id from seen_events where id = %s", event["id"]):
-        sql("insert into seen_events values (%s)", event["id"])
-        apply(event, rows[0])
+    if rows := sql("select marker from submissions where id = %s for update", key):
+        if update := relay.update_for(event, rows[0]["marker"]):
+            store_update(key, update)
+        if judged := payload_of(event, SubmissionJudgedData):
+            # An update can combine several events, so something that happens once for each event needs the event's ID.
+            sql("insert ignore into notifications values (%s, %s, %s)", event["id"], key, judged["verdict"])
     sql("commit")
 
 
-def apply(event: Event, row: dict[str, Any]) -> None:
-    data = event["data"]
-    at = datetime.fromisoformat(event["timestamp"]).astimezone(UTC).replace(tzinfo=None)
-    if (at, data["sequence"]) > (row["event_at"], row["event_sequence"]):
-        sql("update submissions set event_at = %s, event_sequence = %s where id = %s", at, data["sequence"], row["id"])
-        store_outcome(row["id"], outcome_after(event, row))
-        if event["type"] == "SubmissionJudged":
-            sql("insert into notifications (submission_id, verdict) values (%s, %s)", row["id"], data["verdict"])
-    elif data["sequence"] > row["event_sequence"] and (current := relay.find(row["id"])):
-        # Time and sequence disagree only after judge-relay has lost data, so its current state decides.
-        outcome = Outcome(
-            state=current["state"],
-            verdict=current.get("verdict"),
-            score=current.get("score"),
-            max_score=current.get("max_score"),
-            excluded=current.get("excluded_at") is not None,
-        )
-        store_outcome(row["id"], outcome)
-
-
-def outcome_after(event: Event, row: dict[str, Any]) -> Outcome:
-    if judged := payload_of(event, SubmissionJudgedData):
-        return Outcome(
-            state=SubmissionState.JUDGED,
-            verdict=judged["verdict"],
-            score=judged.get("score"),
-            max_score=judged.get("max_score"),
-            excluded=judged["excluded"],
-        )
-    # An exclusion, its end, and a rejudge that is parked or cancelled all leave the earlier verdict and its score.
-    data = event["data"]
-    return Outcome(
-        state=SubmissionState.PARKED if event["type"] == "SubmissionParked" else data["state"],
-        verdict=data.get("standing_verdict"),
-        score=data.get("standing_score"),
-        max_score=data.get("standing_max_score"),
-        excluded=data.get("excluded", row["excluded"]),
-    )
-
-
-def store_outcome(key: str, outcome: Outcome) -> None:
-    update = "update submissions set state = %s, verdict = %s, score = %s, max_score = %s, excluded = %s where id = %s"
-    sql(update, outcome.state, outcome.verdict, outcome.score, outcome.max_score, outcome.excluded, key)
+def store_update(key: object, update: RowUpdate) -> None:
+    statement = """update submissions set state = %s, verdict = %s, score = %s, max_score = %s, excluded = %s,
+                   marker = %s where id = %s"""
+    outcome = update["state"], update["verdict"], update["score"], update["max_score"], update["excluded"]
+    sql(statement, *outcome, update["marker"], key)
 
 
 def deliver_forever() -> None:
@@ -134,8 +87,7 @@ def deliver_forever() -> None:
 def receive_forever() -> None:
     cursor = sql("select next_cursor from feed")[0]["next_cursor"]
     for event in relay.events(cursor, save=lambda new: sql("update feed set next_cursor = %s", new)):
-        if event["type"] in EVENT_TYPES:
-            apply_once(event)
+        apply_once(event)
 
 
 match sys.argv[1:]:

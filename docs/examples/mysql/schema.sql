@@ -15,9 +15,8 @@ create table submissions (
     -- An operator has excluded the submission. It keeps its verdict, but does not count.
     excluded boolean not null default false,
     refusal text,
-    -- The newest event that has been applied.
-    event_at datetime(6) not null default '1970-01-01',
-    event_sequence bigint not null default 0
+    -- The client's record of which events the row already reflects.
+    marker varchar(100)
 ) character set utf8mb4 collate utf8mb4_bin;
 
 -- What counts for ranks and grades. It is computed from all rows, because verdicts arrive in any order.
@@ -35,12 +34,10 @@ create table outbox (
 
 -- Stands for whatever your site must do once for each verdict.
 create table notifications (
-    id bigint auto_increment primary key,
+    event_id char(36) primary key,
     submission_id char(36) not null,
     verdict varchar(64) not null
 ) character set utf8mb4 collate utf8mb4_bin;
-
-create table seen_events (id char(36) primary key);
 
 create table feed (id int primary key, next_cursor text not null);
 insert into feed values (1, '');

@@ -1,7 +1,4 @@
-"""The checker of both exercises. The last line of a runner's output is `passed`, `failed`, `missing` or `broken`.
-
-The message never quotes the output, because sites get the messages of secret cases too.
-"""
+"""The checker of both exercises. The last line of a runner's output is `passed`, `failed`, `missing` or `broken`."""
 
 import sys
 

@@ -14,15 +14,19 @@ use std::time::Duration;
 use actix::{Actor, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_base::telemetry::METRICS;
+use judge_relay_operations::delivery::health::Health;
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::outgoing::unpublishable;
+use judge_relay_store::Pool;
 use judge_relay_store::delivery::outbox::{self, Leased, Published, Unpublished};
 use judge_relay_store::recovery::redis_history;
-use judge_relay_stream::{Appended, EventOut, StreamError};
+use judge_relay_stream::{Appended, EventOut, StreamError, Streams};
 use judge_relay_supervision::{CheckedPolicy, Escalation, PolicyError, catch_item};
 use tokio::time::Instant;
 
-use crate::actors::{Engine, PublishBatch, PublishReport, policy};
+use crate::actors::addresses::Address;
+use crate::actors::errors::ActorErrors;
+use crate::actors::{Engine, PublishBatch, PublishReport, Wake, policy};
 
 /// The actor's name.
 pub const NAME: &str = "StreamPublisher";
@@ -34,15 +38,43 @@ pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
     policy(NAME, Escalation::EndProcess).checked()
 }
 
+/// Everything that the actor uses: stores, addresses, shared state and settings.
+pub struct Resources {
+    pool: Pool,
+    streams: Streams,
+    dispatcher: Address<Wake>,
+    reconciler: Address<Wake>,
+    health: Arc<Health>,
+    errors: Arc<ActorErrors>,
+    lease_margin: Duration,
+    dedup_ttl: Duration,
+}
+
+impl Resources {
+    /// The actor's part of the engine.
+    pub fn of(engine: &Engine) -> Resources {
+        Resources {
+            pool: engine.pool.clone(),
+            streams: engine.streams.clone(),
+            dispatcher: engine.addresses.dispatcher.clone(),
+            reconciler: engine.addresses.reconciler.clone(),
+            health: Arc::clone(&engine.health),
+            errors: Arc::clone(&engine.errors),
+            lease_margin: engine.config.pace.lease_margin,
+            dedup_ttl: engine.config.pace.dedup_ttl,
+        }
+    }
+}
+
 /// The actor.
 pub struct StreamPublisher {
-    engine: Arc<Engine>,
+    resources: Arc<Resources>,
 }
 
 impl StreamPublisher {
     /// An actor for this process's streams.
-    pub fn new(engine: Arc<Engine>) -> StreamPublisher {
-        StreamPublisher { engine }
+    pub fn new(resources: Arc<Resources>) -> StreamPublisher {
+        StreamPublisher { resources }
     }
 }
 
@@ -56,19 +88,18 @@ impl Handler<PublishBatch> for StreamPublisher {
     type Result = ResponseActFuture<Self, PublishReport>;
 
     fn handle(&mut self, batch: PublishBatch, _: &mut Self::Context) -> Self::Result {
-        let engine = Arc::clone(&self.engine);
-        let work = async move { publish(&engine, batch).await };
+        let resources = Arc::clone(&self.resources);
+        let work = async move { publish(&resources, batch).await };
         Box::pin(work.into_actor(self))
     }
 }
 
 /// Publishes one batch: appends, marks, and releases the rows that failed.
-pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
-    let pace = &engine.config.pace;
+pub async fn publish(resources: &Resources, batch: PublishBatch) -> PublishReport {
     for row in &batch.rows {
         METRICS.outbox_claimed_total.with_label_values(&[destination_kind(&row.destination)]).inc();
     }
-    let is_late = batch.claimed_at.elapsed() + pace.lease_margin >= batch.lease;
+    let is_late = batch.claimed_at.elapsed() + resources.lease_margin >= batch.lease;
     if is_late {
         // Another replica may have claimed these rows by now. Not sending them is harmless.
         METRICS.outbox_errors_total.with_label_values(&["late"]).inc();
@@ -92,18 +123,18 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
     }
     let entries: Vec<EventOut> = rows.iter().map(entry).collect();
     KillPoint::Claimed.pass();
-    let appended = match append(engine, &entries).await {
+    let appended = match append(resources, &entries).await {
         Ok(appended) => appended,
         Err(error) => {
             METRICS.outbox_errors_total.with_label_values(&["unavailable"]).inc();
             // The outcome of the append is unknown. Keep the lease; the rows are published again when it expires.
-            return record_outcomes(engine, &[], &unpublished, batch.claimed_at, Some(error.to_string())).await;
+            return record_outcomes(resources, &[], &unpublished, batch.claimed_at, Some(error.to_string())).await;
         }
     };
     KillPoint::Appended.pass();
     if rows.iter().any(|row| row.destination != Destination::EVENTS) {
         // The dispatcher need not wait until the rows are marked as published.
-        engine.addresses.dispatcher.wake();
+        resources.dispatcher.wake();
     }
     let mut published = Vec::new();
     let mut is_stream_missing = false;
@@ -121,8 +152,8 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
             }
             Appended::Refused(why) => {
                 METRICS.outbox_errors_total.with_label_values(&["refused"]).inc();
-                engine.errors.note(NAME, format_args!("Redis refuses an entry: {why}"));
-                engine.health.redis_rejected(&StreamError::of_reply(&why));
+                resources.errors.note(NAME, format_args!("Redis refuses an entry: {why}"));
+                resources.health.redis_rejected(&StreamError::of_reply(&why));
                 // WRONGTYPE and ERR concern one stream. Other errors concern the server: it is full, read-only, or
                 // without a disk.
                 if !why.starts_with("WRONGTYPE") && !why.starts_with("ERR") {
@@ -133,22 +164,22 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
         }
     }
     if is_stream_missing {
-        engine.addresses.reconciler.wake();
+        resources.reconciler.wake();
     }
-    record_outcomes(engine, &published, &unpublished, batch.claimed_at, outage).await
+    record_outcomes(resources, &published, &unpublished, batch.claimed_at, outage).await
 }
 
 /// Appends the entries. A batch with a repeated event goes only to the current Redis master. A former master would lose
 /// the event, and the service would have to repeat it once more.
-async fn append(engine: &Engine, entries: &[EventOut]) -> anyhow::Result<Vec<Appended>> {
+async fn append(resources: &Resources, entries: &[EventOut]) -> anyhow::Result<Vec<Appended>> {
     let has_repeats = entries.iter().any(|entry| entry.replay > 0);
-    let history = if has_repeats { redis_history::current(&engine.pool).await? } else { None };
-    Ok(engine.streams.append_to(history.as_deref(), entries, engine.config.pace.dedup_ttl).await?)
+    let history = if has_repeats { redis_history::current(&resources.pool).await? } else { None };
+    Ok(resources.streams.append_to(history.as_deref(), entries, resources.dedup_ttl).await?)
 }
 
 /// Records the outcomes. If that fails, the leases expire, and the rows are published again and deduplicated.
 async fn record_outcomes(
-    engine: &Engine,
+    resources: &Resources,
     published: &[Published],
     unpublished: &[Unpublished],
     claimed_at: Instant,
@@ -156,7 +187,7 @@ async fn record_outcomes(
 ) -> PublishReport {
     let mut report = PublishReport::default();
     if !published.is_empty() {
-        match outbox::mark_published(&engine.pool, published).await {
+        match outbox::mark_published(&resources.pool, published).await {
             Ok(marked) => {
                 report.published = marked;
                 METRICS.outbox_claim_lost_total.inc_by((published.len() - marked.min(published.len())) as u64);
@@ -166,7 +197,7 @@ async fn record_outcomes(
         }
     }
     if !unpublished.is_empty() {
-        match outbox::release(&engine.pool, unpublished, RETRY_AFTER).await {
+        match outbox::release(&resources.pool, unpublished, RETRY_AFTER).await {
             Ok(_) => {
                 report.quarantined = unpublished.iter().filter(|row| row.is_poison).count();
                 METRICS.outbox_quarantined_total.inc_by(report.quarantined as u64);
@@ -174,7 +205,7 @@ async fn record_outcomes(
             Err(error) => outage = Some(error.to_string()),
         }
     }
-    report.outage = outage.inspect(|why| engine.errors.note(NAME, why));
+    report.outage = outage.inspect(|why| resources.errors.note(NAME, why));
     report
 }
 

@@ -3,8 +3,14 @@
 //! Boundary: an event is committed, but it isn't in the log yet.
 //! Takes: the rows of `event_log_queue`.
 //! Leaves: their events in `event_log`, in the same durable transaction.
-//! If it dies here: the rows are still queued, and the next pass of any replica takes them.
-//! Poison: an event that needs a repair is held back, with the later events of its submission.
+//! If it dies here: the event is still queued, because one durable transaction dequeues, numbers and appends it.
+//! Poison: an event with an invalid payload waits for an operator, and so do its submission's later events.
+//!
+//! The feed, webhooks and Debezium all read from the log, so none of them depend on Redis.
+//!
+//! An advisory lock allows only one writer at a time, so positions become visible in order. The outbox itself can't
+//! serve as the log, because a reader that followed a serial number would miss any row that committed after a higher
+//! one.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -4,8 +4,8 @@
 //! Boundary: a site's own event is committed, but it isn't queued yet.
 //! Takes: the pending rows of `own_events`, under one advisory lock.
 //! Leaves: them queued and marked as published, in one transaction.
-//! If it dies here: they are still pending, and the next pass of any replica takes them.
-//! Poison: an invalid event is quarantined, and blocks the later ones of its aggregate.
+//! If it dies here: the event is still pending, and any replica's next loop iteration finds it.
+//! Poison: an invalid event is quarantined. It holds up only its own *aggregate*, the object that it's about.
 
 use std::sync::Arc;
 use std::time::Duration;

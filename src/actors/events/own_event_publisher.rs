@@ -3,7 +3,8 @@
 //! Boundary: a batch of a site's own events may or may not have reached Redis.
 //! Takes: the events after the cursor that Redis stores beside the stream, as far as Redis has room for them.
 //! Leaves: their entries and the new cursor, in one script call.
-//! If it dies here: any replica continues from that cursor. If Redis loses entries, the cursor goes back with them.
+//! If it dies here: any replica can continue from the cursor in Redis, because one script both appends the events and
+//! moves the cursor. If Redis loses entries, the cursor goes back with them.
 //! Poison: none; invalid events are quarantined before the log.
 
 use std::sync::Arc;

@@ -5,6 +5,8 @@
 //! Leaves: gauges, and `collector_up`. A gauge that could not be read is absent, never stale.
 //! If it dies here: the gauges that it was reading are gone and `collector_up` is 0 until the next pass.
 //! Poison: none.
+//!
+//! This happens in the background because `/metrics` has to respond even when the stores are down.
 
 use std::sync::Arc;
 use std::time::Duration;

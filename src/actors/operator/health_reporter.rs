@@ -5,6 +5,9 @@
 //! Leaves: the causes in memory, in gauges, and in whichever store still takes them.
 //! If it dies here: the next pass probes again.
 //! Poison: none.
+//!
+//! Since either store could be the one that's failing, it writes its findings to both. It also watches for a standby
+//! that was promoted while the primary is still working.
 
 use std::sync::Arc;
 use std::time::Duration;

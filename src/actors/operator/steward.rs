@@ -3,8 +3,10 @@
 //! Boundary: a command has been executed, but it isn't acknowledged yet.
 //! Takes: unacknowledged commands for this process.
 //! Leaves: the actor restarted or made to fail; the command acknowledged; the status of all actors in this process's row.
-//! If it dies here: the next pass acknowledges the commands that were executed, and executes the rest.
+//! If it dies here: the next loop iteration acknowledges the commands that were executed and runs the rest.
 //! Poison: an unknown or disabled command is acknowledged and ignored.
+//!
+//! A command reaches only the replicas that are running when it's issued.
 
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -5,6 +5,9 @@
 //! Leaves: the trials of a stage submitted, or their results recorded, in one transaction with the row.
 //! If it dies here: the row is unchanged, and any replica takes the same step.
 //! Poison: a verification whose step is refused or panics ends with the reason; the others continue.
+//!
+//! It submits the solutions under a hidden tenant. If a verification can't continue, the runner ends it and records the
+//! reason.
 
 use std::sync::Arc;
 use std::time::Duration;

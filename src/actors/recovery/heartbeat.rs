@@ -4,8 +4,11 @@
 //! Boundary: a replica that's only slow may be mistaken for dead.
 //! Takes: a timer of two seconds.
 //! Leaves: a fresh `heartbeat_at` on this process's row.
-//! If it dies here: after six seconds others take this process's entries over; fences and the attempt index keep that harmless.
+//! If it dies here: other replicas take over this one's stream entries after six seconds. If it turns out to be alive,
+//! fences and the unique index on live attempts keep it from doing any harm.
 //! Poison: none.
+//!
+//! It updates the replica's row in the `instances` table every two seconds.
 
 use std::time::Duration;
 

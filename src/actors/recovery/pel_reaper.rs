@@ -12,6 +12,7 @@
 use std::cell::RefCell;
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use actix::{Addr, MailboxError};
@@ -20,10 +21,12 @@ use futures_util::future::join_all;
 use futures_util::stream::iter;
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::Destination;
+use judge_relay_store::Pool;
 use judge_relay_store::delivery::{attempts, instances, lanes};
-use judge_relay_stream::{BufferedFinish, Entry, JudgeRequested, PendingEntry, Undecodable};
+use judge_relay_stream::{BufferedFinish, Entry, JudgeRequested, PendingEntry, Streams, Undecodable};
 use judge_relay_supervision::{Progress, catch_item};
 use tokio::time::Instant;
+use uuid::Uuid;
 
 use crate::actors::delivery::judge_dispatcher::JudgeDispatcher;
 use crate::actors::delivery::result_applier::ResultApplier;
@@ -52,9 +55,35 @@ pub(in crate::actors) const MARGIN: Duration = Duration::from_secs(30);
 /// An empty consumer that is idle for this long is deleted.
 const CONSUMER_IDLE: Duration = Duration::from_secs(60);
 
+/// Everything that the actor uses: stores, addresses, shared state and settings.
+pub struct Resources {
+    pool: Pool,
+    streams: Streams,
+    instance: Uuid,
+    consumer: String,
+    may_be_copy: Arc<AtomicBool>,
+    controller_timeout: Duration,
+    deliveries_max: usize,
+}
+
+impl Resources {
+    /// The actor's part of the engine.
+    pub fn of(engine: &Engine) -> Resources {
+        Resources {
+            pool: engine.pool.clone(),
+            streams: engine.streams.clone(),
+            instance: engine.instance,
+            consumer: engine.consumer(),
+            may_be_copy: Arc::clone(&engine.may_be_copy),
+            controller_timeout: engine.config.controller.timeout,
+            deliveries_max: engine.config.pace.deliveries_max,
+        }
+    }
+}
+
 /// The actor.
 pub struct PelReaper {
-    engine: Arc<Engine>,
+    resources: Resources,
     dispatcher: Addr<JudgeDispatcher>,
     applier: Addr<ResultApplier>,
     consumer_idle: Duration,
@@ -97,14 +126,14 @@ impl Periodic for PelReaper {
     const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(EVERY_IDLE);
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
-        if self.engine.awaits_decision() {
+        if self.resources.may_be_copy.load(Ordering::Relaxed) {
             return Ok(Progress::Idle);
         }
         // An acknowledgement deletes its entry, so with empty streams only old consumers are left to delete.
         if self.reaped_at.is_some_and(|at| at.elapsed() < self.consumer_idle) {
-            let mut destinations = lanes::destinations(&self.engine.pool).await?;
+            let mut destinations = lanes::destinations(&self.resources.pool).await?;
             destinations.push(Destination::RESULTS);
-            let lengths = self.engine.streams.lengths(&destinations).await;
+            let lengths = self.resources.streams.lengths(&destinations).await;
             if lengths.is_ok_and(|lengths| lengths.iter().all(|length| *length == 0)) {
                 return Ok(Progress::Idle);
             }
@@ -126,9 +155,9 @@ impl Receives<DispatcherStatus> for PelReaper {
 
 impl PelReaper {
     /// An actor that hands intents to `dispatcher`, and buffered finishes to `applier`.
-    pub fn new(engine: Arc<Engine>, dispatcher: Addr<JudgeDispatcher>, applier: Addr<ResultApplier>) -> PelReaper {
+    pub fn new(resources: Resources, dispatcher: Addr<JudgeDispatcher>, applier: Addr<ResultApplier>) -> PelReaper {
         PelReaper {
-            engine,
+            resources,
             dispatcher,
             applier,
             consumer_idle: CONSUMER_IDLE,
@@ -147,11 +176,11 @@ impl PelReaper {
     pub async fn reap_all(&self) -> anyhow::Result<Progress> {
         let until = Instant::now() + BEGIN_WITHIN;
         // No entry can be handled without PostgreSQL. An error here ends the pass before it counts any takeover.
-        let live = instances::alive(&self.engine.pool).await?;
-        let lanes = lanes::list(&self.engine.pool).await?;
+        let live = instances::alive(&self.resources.pool).await?;
+        let lanes = lanes::list(&self.resources.pool).await?;
         // After an outage of PostgreSQL, all heartbeats look old. This check follows the query for live replicas, so
         // that it also sees an outage that ended just before that query.
-        if !instances::may_declare_others_dead(&self.engine.pool, self.engine.instance).await? {
+        if !instances::may_declare_others_dead(&self.resources.pool, self.resources.instance).await? {
             return Ok(Progress::Done);
         }
         let mut destinations = vec![Destination::RESULTS];
@@ -163,7 +192,7 @@ impl PelReaper {
         let streams = destinations.iter().map(async |destination| {
             let reaped = self.reap(&Scan { destination, alive: &alive, until }).await;
             let has_pending = reaped.map_err(|error| error.context(format!("stream {destination}")))?;
-            self.engine.streams.delete_consumers(destination, self.consumer_idle, &live).await?;
+            self.resources.streams.delete_consumers(destination, self.consumer_idle, &live).await?;
             anyhow::Ok(has_pending)
         });
         let have_pending: Vec<bool> = join_all(streams).await.into_iter().collect::<Result<_, _>>()?;
@@ -172,8 +201,8 @@ impl PelReaper {
 
     /// Scans a whole pending list, and returns whether it found any entry. A failing entry does not block later ones.
     async fn reap(&self, scan: &Scan<'_>) -> anyhow::Result<bool> {
-        let handling_max = self.engine.config.controller.timeout * 2 + MARGIN;
-        let orphans = self.engine.streams.adopt_orphans(scan.destination, ORPHANS_MAX).await?;
+        let handling_max = self.resources.controller_timeout * 2 + MARGIN;
+        let orphans = self.resources.streams.adopt_orphans(scan.destination, ORPHANS_MAX).await?;
         if orphans > 0 {
             log::warn!("{NAME}: {orphans} entries of {} had no consumer and are taken over", scan.destination);
         }
@@ -181,7 +210,7 @@ impl PelReaper {
         let mut has_pending = false;
         let mut failure = None;
         while Instant::now() < scan.until {
-            let page = self.engine.streams.pending(scan.destination, &after, PAGE).await?;
+            let page = self.resources.streams.pending(scan.destination, &after, PAGE).await?;
             let Some(last) = page.last() else { break };
             has_pending = true;
             after.clone_from(&last.id);
@@ -206,7 +235,7 @@ impl PelReaper {
 
     /// Inspects an entry before claiming it. One from a newer version is never claimed, whatever its delivery count.
     async fn inspect_and_take(&self, destination: &Destination, pending: &PendingEntry) -> anyhow::Result<()> {
-        let streams = &self.engine.streams;
+        let streams = &self.resources.streams;
         let Some(entry) = streams.look(destination, &pending.id).await? else {
             // The entry was deleted from the stream. Only its id is left in the pending list.
             return Ok(streams.ack(&streams.key(destination), std::slice::from_ref(&pending.id)).await?);
@@ -229,7 +258,7 @@ impl PelReaper {
 
     /// Claims the entry for this replica. Returns `None` if another replica claimed it first.
     async fn take_over(&self, destination: &Destination, pending: &PendingEntry) -> anyhow::Result<Option<Entry>> {
-        let taken = self.engine.streams.take_over(destination, pending, &self.engine.consumer()).await?;
+        let taken = self.resources.streams.take_over(destination, pending, &self.resources.consumer).await?;
         let outcome = if taken.is_some() { "taken_over" } else { "lost" };
         METRICS.stream_reclaimed_total.with_label_values(&[outcome]).inc();
         Ok(taken.inspect(|_| self.takeovers.borrow_mut().add(destination, pending)))
@@ -237,13 +266,13 @@ impl PelReaper {
 
     async fn send_to_applier(&self, pending: &PendingEntry, finish: BufferedFinish) -> anyhow::Result<()> {
         let Some(entry) = self.take_over(&Destination::RESULTS, pending).await? else { return Ok(()) };
-        let now_ms = self.engine.streams.now_ms().await?;
+        let now_ms = self.resources.streams.now_ms().await?;
         let incoming = crate::actors::delivery::result_applier::from_stream(finish, &entry, now_ms).await;
         let apply = ApplyResult { incoming, limit: HANDLE_LIMIT };
         self.applier.send(apply).await??;
         // The finish is committed now, so its entry can be acknowledged.
-        self.engine.streams.ack_entries(std::iter::once(&entry)).await?;
-        Ok(self.engine.streams.survived(&Destination::RESULTS, &entry.id).await?)
+        self.resources.streams.ack_entries(std::iter::once(&entry)).await?;
+        Ok(self.resources.streams.survived(&Destination::RESULTS, &entry.id).await?)
     }
 
     async fn send_to_dispatcher(
@@ -253,19 +282,19 @@ impl PelReaper {
         entry: Entry,
         requested: JudgeRequested,
     ) -> anyhow::Result<()> {
-        let deaths = self.engine.streams.takeovers(destination, &pending.id).await?;
-        if deaths >= self.engine.config.pace.deliveries_max {
+        let deaths = self.resources.streams.takeovers(destination, &pending.id).await?;
+        if deaths >= self.resources.deliveries_max {
             return self.give_up(entry, requested, deaths).await;
         }
         // An operator may have paused the lane since this pass began.
-        if lanes::is_paused(&self.engine.pool, destination.as_str()).await? {
+        if lanes::is_paused(&self.resources.pool, destination.as_str()).await? {
             return Ok(());
         }
         let Some(entry) = self.take_over(destination, pending).await? else { return Ok(()) };
         match self.dispatcher.send(Dispatch(vec![entry])).timeout(HANDLE_LIMIT / 2).await {
             // The entry did not crash the dispatcher, so its count of takeovers is reset, even if sending failed.
             // Otherwise a long outage would park the submission.
-            Ok(()) => Ok(self.engine.streams.survived(destination, &pending.id).await?),
+            Ok(()) => Ok(self.resources.streams.survived(destination, &pending.id).await?),
             // The judge is slow. The dispatcher still handles the entry, which is pending under this replica.
             Err(MailboxError::Timeout) => Ok(()),
             Err(closed) => Err(closed.into()),
@@ -275,10 +304,10 @@ impl PelReaper {
     /// Handles an entry that seems to have crashed all its readers, without claiming it.
     async fn give_up(&self, entry: Entry, requested: JudgeRequested, deaths: usize) -> anyhow::Result<()> {
         let is_needed =
-            attempts::is_needed(&self.engine.pool, requested.submission, requested.generation, &entry.id).await?;
+            attempts::is_needed(&self.resources.pool, requested.submission, requested.generation, &entry.id).await?;
         if !is_needed {
             METRICS.stream_reclaimed_total.with_label_values(&["needless"]).inc();
-            return Ok(self.engine.streams.ack_entries(std::iter::once(&entry)).await?);
+            return Ok(self.resources.streams.ack_entries(std::iter::once(&entry)).await?);
         }
         let why = format!("{deaths} readers in a row died before handling it");
         self.write_dead_letter(&entry, "delivery_budget_spent", why, Some(requested)).await
@@ -294,8 +323,8 @@ impl PelReaper {
     ) -> anyhow::Result<()> {
         METRICS.stream_reclaimed_total.with_label_values(&["dead_letter"]).inc();
         let submission = requested.map(|requested| (requested.submission, requested.generation));
-        dead_entry::keep(&self.engine.pool, NAME, entry, cause_class, why, submission).await?;
-        self.engine.streams.ack_entries(std::iter::once(entry)).await?;
+        dead_entry::keep(&self.resources.pool, NAME, entry, cause_class, why, submission).await?;
+        self.resources.streams.ack_entries(std::iter::once(entry)).await?;
         Ok(())
     }
 }

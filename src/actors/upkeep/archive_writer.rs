@@ -3,7 +3,7 @@
 //! Boundary: an archive file is written, but its rows are still queued.
 //! Takes: the oldest rows of `archive_queue`.
 //! Leaves: one verified file; then the rows deleted.
-//! If it dies here: the rows are written again, to a second file.
+//! If it dies here: the same rows are written to a second file.
 //! Poison: none; while the directory fails, all rows wait.
 
 use std::sync::Arc;

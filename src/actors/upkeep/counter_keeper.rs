@@ -6,6 +6,12 @@
 //! Leaves: `problem_stats`, `user_stats`, `scope_user_stats` and `first_accepts` with them, in one transaction; `ledger` in another.
 //! If it dies here: the next pass of any process sums what is still there. The `…_now` views are not affected.
 //! Poison: none; deltas that cannot be summed stay and count in the views.
+//!
+//! A verdict only appends a *delta*. The keeper later adds the deltas to the totals and deletes them, both in one
+//! transaction.
+//!
+//! Replicas can add deltas in any order, so a stored total is briefly negative if a rejudge's −1 is added before the
+//! first verdict's +1. The views are still correct, because they include the deltas that are waiting.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -7,6 +7,15 @@
 //! are kept in `consumer_groups`.
 //! If it dies here: the next pass measures the memory again.
 //! Poison: none.
+//!
+//! A single script checks that every consumer group has acknowledged the entries, deletes them and records the ID of
+//! the last one. Reconciler uses this ID to tell trimmed events from lost ones.
+//!
+//! After Redis restarts or fails over, the trimmer leaves recent events alone until Reconciler has finished comparing
+//! them. Otherwise, the ID could move past events that really were lost.
+//!
+//! To recreate lost groups, the trimmer keeps their names in PostgreSQL and marks each of them in Redis. If a group is
+//! missing but its mark isn't, an operator has deleted it.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -5,6 +5,9 @@
 //! Leaves: those rows and entries deleted.
 //! If it dies here: the next pass continues; each deletion is independent.
 //! Poison: none.
+//!
+//! It removes a submission's whole history in one statement, because a partial history would be misleading. If you use
+//! an archive, the sweeper slows down whenever ArchiveWriter can't write.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -5,6 +5,8 @@
 //! Leaves: up to 1,000 of them in the index and out of the queue, in one transaction.
 //! If it dies here: the rows are still queued, and the next step of any process or search takes them.
 //! Poison: none; a failing step is repeated, and searches say that matches may be missing.
+//!
+//! When many submissions are waiting, it slows down to leave room for judging.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -6,6 +6,8 @@
 //! PostgreSQL's own statistics of the tables, as soon as there are rows.
 //! If it dies here: the next pass of any process continues where the last one that committed ended.
 //! Poison: none; what cannot be counted for a day is left out.
+//!
+//! If a transaction stays open for more than 30 seconds, its submissions may be missing from the statistics.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,11 +1,13 @@
-//! StreamEraser: deletes the entries of erased users from the events stream. It reads the whole stream, because a resent
-//! event has several entries, and the outbox knows only the last one.
+//! StreamEraser: deletes the entries of erased users from the events stream.
 //!
 //! Boundary: none; repeating its work is harmless.
 //! Takes: the rows of `erased_submissions` that are due.
 //! Leaves: only the blanked entries of those submissions in the stream, and then their rows marked as done.
 //! If it dies here: the rows are still due, and the next scan starts from the beginning.
 //! Poison: none.
+//!
+//! It reads the whole stream, because a resent event has several entries and the outbox knows only the last one. It
+//! leaves the blanked copies that the erasure sends in their place.
 
 use std::collections::HashSet;
 use std::sync::Arc;

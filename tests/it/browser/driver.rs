@@ -84,6 +84,19 @@ impl Browser {
         self.ask("/url", &json!({ "url": url })).await;
     }
 
+    /// Opens another tab and switches to it. Returns the handles of the old tab and the new one.
+    pub async fn open_tab(&self) -> [Value; 2] {
+        let old = self.devtools("Target.getTargetInfo", json!({})).await["targetInfo"]["targetId"].clone();
+        // A window of its own keeps both visible, so both get live updates.
+        let new = self.ask("/window/new", &json!({ "type": "window" })).await["handle"].clone();
+        self.switch_tab(&new).await;
+        [old, new]
+    }
+
+    pub async fn switch_tab(&self, handle: &Value) {
+        self.ask("/window", &json!({ "handle": handle })).await;
+    }
+
     /// What a script returns.
     pub async fn run(&self, script: &str) -> Value {
         self.ask("/execute/sync", &json!({ "script": script, "args": [] })).await

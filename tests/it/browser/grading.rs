@@ -9,7 +9,6 @@ use crate::harness::wait::until_contains;
 
 const GRADE: &str = "#grading button";
 const WORKSHEET: &str = "Identifier,Full name,Grade,Maximum grade\nParticipant 1,Ann,3,10\nParticipant 2,<b>Bob,,10\n";
-const ASKS_BEFORE_LEAVING: &str = "return !dispatchEvent(new Event('beforeunload', { cancelable: true }))";
 /// Like a proxy, it ends a response after its first event. `cuts` has the progress that each such response shows.
 const CUTTING_PROXY: &str = r"
     GRADING_PAUSES_MS.fill(0);
@@ -57,20 +56,22 @@ fn a_teacher_grades_a_download() {
         browser.until_it_says("a proxy's timeout").await;
         assert_eq!(browser.run("return cuts").await, json!([0]));
         browser.press(GRADE).await;
-        browser.until_it_says("use the field “Keep existing grades in the gradebook”").await;
+        browser.until_it_says("keep a grade that was entered by hand: Ann").await;
         let students = "return [...document.querySelectorAll('#grades-rows bdi')].map((name) => name.textContent)";
         assert_eq!(browser.run(students).await, json!(["<b>Bob (Participant 2)", "Ann"]));
         dashboard.check("grading-en").await;
-        assert_eq!(browser.run(ASKS_BEFORE_LEAVING).await, true);
 
-        fs::write(file("late.zip"), zip_of(&hand_ins[..1])).unwrap();
-        browser.write("#grading [name=hand_ins]", &file("late.zip")).await;
-        // The button may be under the header.
-        browser.run("scrollTo(0, 0)").await;
-        browser.press(GRADE).await;
-        browser.until_it_says("Replace the report?").await;
-        browser.press("dialog button").await;
-        assert_eq!(browser.run(students).await, json!(["<b>Bob (Participant 2)", "Ann"]));
+        // The stored grading needs only the gradebook.
+        dashboard.go("grading").await;
+        browser.press("#gradings [name=open]").await;
+        browser.press("#grades-rows summary").await;
+        browser.until_it_says("Feedback for Ann").await;
+        assert_eq!(browser.run(students).await, json!(["Bob (2)", "Ann"]));
+        dashboard.check("grading-stored-feedback").await;
+        browser.write("#grading [name=gradebook]", &file("sheet.csv")).await;
+        browser.run("document.querySelector('#grading [name=keep_grades]').click()").await;
+        browser.press("#grades [name=fill]").await;
+        browser.until_it_says("Grades replaced: 1").await;
 
         browser.devtools("Browser.setDownloadBehavior", json!({"behavior": "allow", "downloadPath": file("")})).await;
         for (name, text) in [("grades.csv", "Ann,10,10"), ("feedback.zip", "Ann_1_assignsubmission_file/feedback.txt")]
@@ -80,12 +81,25 @@ fn a_teacher_grades_a_download() {
                 .await;
         }
 
-        assert_eq!(browser.run(ASKS_BEFORE_LEAVING).await, false);
+        let open_stored = async || {
+            browser.press("#gradings [name=open]").await;
+            browser.until("document.querySelector('#grades [name=fill]')").await;
+            browser.run("document.querySelector('#grading details').open = true").await;
+        };
+        dashboard.check_opened_in_all_views(&[("grading-stored", "grading".to_owned())], open_stored).await;
 
         upload("2").await;
         dashboard.go("look?language=zh&to=grading").await;
         browser.size(390, 900).await;
         fill_form().await;
+        browser.run("document.querySelector('#grading [name=course_id]').value = 'CS1'").await;
+        browser.press(GRADE).await;
+        browser.until_it_says("已有名为 cs1 的课程").await;
+        browser.press("dialog button.plain").await;
+        browser.run("document.querySelector('#grading [name=course_id]').value = 'cs1'").await;
+        // The problem's name is as good as its ID.
+        browser.run("document.querySelector('#problems option').label = 'Median'").await;
+        browser.run("document.querySelector('#grading [name=problem_id]').value = 'median'").await;
         browser.press(GRADE).await;
         let rejudge = browser.until("document.querySelector('#grades:focus #grades-rejudge')?.href").await;
         dashboard.check("grading-zh").await;
@@ -146,10 +160,27 @@ fn a_teacher_corrects_a_wrong_case_in_one_tab() {
             browser
                 .until("document.querySelector('#grades:focus .grades-alarm')?.innerText.includes('2 (large)')")
                 .await;
-            browser.until("document.querySelector('#grades-mean').innerText === '5.83'").await;
+            assert_eq!(browser.run("return document.querySelectorAll('[data-grade=missing]').length").await, 12);
             assert_eq!(texts("#grades-doubted pre").await, "50|101|100");
             browser.until("document.querySelector('#grades-doubted a').pathname.endsWith('/cases/2')").await;
             look(&format!("warning-{language}")).await;
+
+            // A confirmation in another course, from the report or from the stored grading, doesn't count in this one.
+            let grade_in = async |course: &str| {
+                let set_course = format!("document.querySelector('#grading [name=course_id]').value = '{course}'");
+                browser.run(&format!("{set_course}; document.querySelector('#grades').replaceChildren()")).await;
+                browser.write("#grading [name=hand_ins]", &file("class.zip")).await;
+                browser.press(GRADE).await;
+                browser.until("document.querySelector('#grades:focus [name=confirm]')").await;
+            };
+            grade_in(language).await;
+            if language == "zh" {
+                dashboard.go("grading").await;
+                browser.press("#gradings [data-course=zh]").await;
+            }
+            browser.press("#grades [name=confirm]").await;
+            browser.until("document.querySelector('#grades-mean')?.innerText === '5.83'").await;
+            grade_in(course).await;
 
             browser.write("#correction [name=zip]", &file("corrected.zip")).await;
             browser.press("#correction button").await;
@@ -166,6 +197,32 @@ fn a_teacher_corrects_a_wrong_case_in_one_tab() {
             assert_eq!(texts("#grades-rows tr:has([data-grade=partial]) .wide").await, [remark; 3].join("|"));
             look(&format!("corrected-{language}")).await;
         }
+    });
+}
+
+#[test]
+fn a_stored_grading_of_a_contest_is_repeated_without_a_course() {
+    on_dashboard(async |dashboard| {
+        let browser = &dashboard.browser;
+        upload_pairs(&dashboard.app.database.pool, "default", "p", &[("1", "1")]).await;
+        let zip = tempfile::Builder::new().suffix(".zip").tempfile().unwrap();
+        fs::write(&zip, zip_of(&[("Ann_1_assignsubmission_file/a.cpp", ACCEPTED)])).unwrap();
+        let grade = async || {
+            browser.write("#grading [name=hand_ins]", zip.path().to_str().unwrap()).await;
+            browser.press(GRADE).await;
+        };
+        dashboard.go("grading?problem_id=p").await;
+        grade().await;
+        browser.until("document.activeElement.matches('[name=course_id]:invalid')").await;
+        browser.run("document.querySelector('#grading [name=contest_id]').value = 'final'").await;
+        browser.press(GRADE).await;
+        browser.until("document.querySelector('#grades-rows tr')").await;
+
+        dashboard.go("grading").await;
+        browser.press("#gradings [name=open]").await;
+        browser.until("document.querySelector('#grades [name=fill]')").await;
+        grade().await;
+        browser.until("document.querySelector('#grades-rows tr') && !document.querySelector('[name=fill]')").await;
     });
 }
 

@@ -22,6 +22,7 @@ fn a_new_user_is_shown_what_to_do_and_a_mistake_is_named_by_its_label() {
         browser.until("document.querySelector('[form=lane-default][name=in_flight_cap]').defaultValue === '7'").await;
         browser.write("[form=lane-default][name=weight]", "0\n").await;
         browser.press("dialog button.plain").await;
+        browser.press("#lane-default [type=reset]").await;
         dashboard.app.database.execute("update lanes set in_flight_cap = 9, weight = 3 where name = 'default'").await;
         browser
             .until("[...document.querySelectorAll('[form=lane-default]')].map((one) => one.value).join() === '3,9,0'")

@@ -59,7 +59,7 @@ async fn the_overview_and_the_wall_screen_show_whether_the_contest_runs_well() {
     until_tile(&dashboard, "submissions", "value >= 60 && value <= 75").await;
     until_tile(&dashboard, "verdicts", r"value >= 20 && value <= 25 && /\+ 1[0-3] from rejudges/.test(tile.innerText)")
         .await;
-    until_tile(&dashboard, "latency", "value === '3.2 s' && tile.innerText.includes('contest')").await;
+    until_tile(&dashboard, "latency", "value === '3.5 s' && tile.innerText.includes('contest')").await;
     until_tile(&dashboard, "judgers", "value === '8' && tile.innerText.includes('0 of 8 slots busy')").await;
     until_tile(&dashboard, "oldest", "value === '0 s'").await;
     browser.until_it_says("Nothing needs attention.").await;

@@ -23,12 +23,18 @@ const QUARANTINED: &str = "
 impl Dashboard {
     /// Takes the names of pictures, each with the address of its page.
     pub(super) async fn check_in_all_views(&self, pages: &[(&str, String)]) {
+        self.check_opened_in_all_views(pages, async || {}).await;
+    }
+
+    /// The same for what only appears once `open` has acted on a page.
+    pub(super) async fn check_opened_in_all_views(&self, pages: &[(&str, String)], open: impl AsyncFn()) {
         let takes_all = std::env::var_os("JUDGE_RELAY_ALL_VIEWS").is_some();
         let mut faults = Vec::new();
         for language in ["en", "zh"] {
             self.go(&format!("look?language={language}&to=settings")).await;
             for (name, page) in pages {
                 self.go(page).await;
+                open().await;
                 for (width, colours) in
                     [1440, 1024, 390].into_iter().flat_map(|width| [(width, "light"), (width, "dark")])
                 {

@@ -24,6 +24,7 @@ fn an_operator_uploads_a_problem_mends_it_and_sees_the_outdated_verdicts() {
         browser.until_it_says("7.in").await;
         browser.press("dialog button").await;
         upload("first.zip", zip_of_pairs(&[("1 2", "3")])).await;
+        browser.until_it_says("This problem has no points").await;
         confirm().await;
         browser.until_it_says("spring/<b>A · Version 1").await;
         assert_eq!(dashboard.read("/v1/admin/problems").await["items"][0]["time_limit_ms"], json!(1500));
@@ -32,8 +33,12 @@ fn an_operator_uploads_a_problem_mends_it_and_sees_the_outdated_verdicts() {
         rows(&database, &format!("select enqueue_source('spring/<b>A', 'u', 'cpp', '{ACCEPTED}', 'k')")).await;
         until(&database, "select count(verdict) from submissions", "1").await;
         browser.press("[data-opens=upload]").await;
+        browser.until_it_says("Current options: time_limit_ms=1500").await;
+        upload("limit.zip", zip_of(&[("1.in", "1"), ("1.out", "1"), (".timelimit", "3")])).await;
+        browser.until_it_says("A kept option never overrides a rejection").await;
+        browser.press("dialog button").await;
         upload("second.zip", zip_of_pairs(&[("1 2", "3"), ("<i>2 2", "4")])).await;
-        // The form has kept the time limit.
+        // The upload has kept the time limit.
         let changes = "document.querySelector('.problem-changes')?.textContent";
         assert_eq!(browser.until(changes).await, "added Case 2");
         dashboard.keep_picture("problem-upload").await;
@@ -67,6 +72,16 @@ fn an_operator_uploads_a_problem_mends_it_and_sees_the_outdated_verdicts() {
         browser.until_it_says("700 → 1500").await;
 
         let id = rows(&database, "select id from problem_versions where number = 4").await.remove(0);
+        let show_encodings = async || {
+            let unfold = "const list = document.querySelector(`${location.hash} select[name=encoding], \
+                              ${location.hash} [data-source-encoding]`);
+                          list.closest('[hidden]')?.removeAttribute('hidden');
+                          list.closest('details').open = true;
+                          return list.checkVisibility();";
+            assert_eq!(browser.run(unfold).await, json!(true));
+        };
+        let forms = [("upload-form", "problems#upload".to_owned()), ("program-form", format!("problems/{id}#try"))];
+        dashboard.check_opened_in_all_views(&forms, show_encodings).await;
         let pages =
             [("problems", "problems".to_owned()), ("problem-case", case), ("problem", format!("problems/{id}"))];
         dashboard.check_in_all_views(&pages).await;

@@ -55,6 +55,11 @@ async fn from_the_table_to_a_case() {
     browser.write("#program [name=source]", "print(input())").await;
     browser.press("#program [data-run]").await;
     browser.until_it_says("First difference on line 1").await;
+    browser.write("[data-run-input]", "typed").await;
+    browser.press("#program [data-run]").await;
+    browser.until("document.querySelector('#ended-run')?.innerText.includes('typed')").await;
+    let badges = "return [...document.querySelectorAll('#ended-run .badge')].map((badge) => badge.textContent)";
+    assert_eq!(browser.run(badges).await, json!(["Finished", "Finished"]));
 
     let points = serde_json::from_value(json!({"points": "10"})).unwrap();
     let three_cases = zip_of_pairs(&[("1", "1"), ("2", "2"), ("3", "3")]);
@@ -85,10 +90,12 @@ async fn from_the_table_to_a_case() {
     dashboard.check_in_all_views(&pages.map(|(name, page)| (name, page.to_owned()))).await;
 
     // Cy's only submission is in this course. The page is now in Chinese, and as wide as a phone.
-    dashboard.open_form("results?course_id=cs1").await;
+    dashboard.go("results?course_id=cs1").await;
+    browser.press("[data-opens=erase]").await;
     browser.write("#erasure [name=user_id]", "cY\n").await;
     browser.until_it_says("此编号没有可删除的数据").await;
-    dashboard.open_form("results?course_id=cs1&user_id=cy").await;
+    dashboard.go("results?course_id=cs1&user_id=cy").await;
+    browser.press("[data-opens=erase]").await;
     browser.press("#erasure button").await;
     browser.write("dialog [name=typed_id]", "c").await;
     assert_eq!(browser.run("return document.querySelector('dialog [value=yes]').disabled").await, true);

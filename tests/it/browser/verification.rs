@@ -94,6 +94,7 @@ async fn a_broken_checker_is_mended_and_verified() {
     browser.press("[data-key=derived] button").await;
     confirm().await;
     browser.until_it_says("split · Version 3").await;
+    browser.until_it_says("derived by verifying the same solutions in version 2").await;
     assert_eq!(dashboard.read("/v1/admin/problems/split").await["time_limit_guessed"], false);
 
     browser.go(shadow.as_str().unwrap()).await;

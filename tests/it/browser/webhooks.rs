@@ -110,7 +110,8 @@ async fn an_administrator_creates_tests_enables_repeats_and_deletes_an_endpoint(
             .await;
         browser.press("dialog button.plain").await;
     };
-    sends("SubmissionJudged, Other").await;
+    browser.press("[name=event_types][value=SubmissionJudged]").await;
+    sends("Other").await;
     browser.press("[name=event_types][value='*']").await;
     sends("All events except the start of judging").await;
     browser.write("[name=event_types][data-kind=list]", "Third").await;

@@ -47,20 +47,22 @@ async fn a_teacher_sees_why() {
 
     let source = "# coding=gbk\nword = input()\nprint(word, {'hello': word}[word]) # ";
     fill_form(&dashboard, &[("problem_id", "echo"), ("'scope.course'", "autumn")]).await;
-    let choose_file = |source: &str| {
-        format!(
-            "const chooser = document.querySelector('[data-source-file]');
-             const chosen = new DataTransfer();
-             chosen.items.add(new File([{}, Uint8Array.of(0xc4, 0xe3)], 'echo.py'));
-             chooser.files = chosen.files;
-             chooser.dispatchEvent(new Event('change', {{ bubbles: true }}));",
-            json!(source)
-        )
-    };
-    browser.run(&choose_file("# coding=ms936\n")).await;
-    browser.until_it_says("Save it as UTF-8").await;
+    let choose_file = format!(
+        "const chooser = document.querySelector('[data-source-file]');
+         const chosen = new DataTransfer();
+         chosen.items.add(new File([{}, Uint8Array.of(0xc4, 0xe3)], 'echo.py'));
+         chooser.files = chosen.files;
+         chooser.dispatchEvent(new Event('change', {{ bubbles: true }}));",
+        json!(source)
+    );
+    browser.run(&choose_file).await;
+    browser.until_it_says("Choose its encoding").await;
     browser.press("dialog button").await;
-    browser.run(&choose_file(source)).await;
+    let choose_encoding = "const list = document.querySelector('[data-source-encoding]');
+         list.value = 'GBK';
+         list.dispatchEvent(new Event('change', { bubbles: true }));
+         return list.checkVisibility();";
+    assert_eq!(browser.run(choose_encoding).await, json!(true));
     browser.until("document.querySelector('#program [name=source]').value.endsWith('# 你')").await;
     let exception = submit(&dashboard).await;
     for text in ["autumn", "KeyError", "line 3, in <module>", "exit code 1", "Secret: only operators can see this"] {

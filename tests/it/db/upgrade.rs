@@ -32,6 +32,8 @@ async fn held_submissions_and_live_attempts_of_the_previous_version_are_judged()
                     where published_at is null";
     relay.database.execute(previous).await;
     assert_eq!(migrations::run(&relay.database.stores.database_url).await.unwrap().len(), 1);
+    // That has recreated the table without the columns of later migrations.
+    relay.database.execute("alter table controller_reports add column languages jsonb").await;
     relay.fake().set(|s| s.judge_parallel = 1);
     // No wait is cut short here: the Reconciler must release the held one.
     let judged = async {
@@ -48,6 +50,12 @@ async fn held_submissions_and_live_attempts_of_the_previous_version_are_judged()
 
 /// Replaces the database with a dump, and checks that the migrations change none of its values.
 async fn restore_and_migrate(database: &TestDatabase, fixture: &str) {
+    restore(database, fixture).await;
+    migrate_intact(database).await;
+}
+
+/// Replaces the database with a dump.
+pub async fn restore(database: &TestDatabase, fixture: &str) {
     let url = &database.stores.database_url;
     database.execute("drop schema public cascade; create schema public").await;
     // Older versions of psql do not know \restrict, and a server may be built without lz4.
@@ -55,7 +63,10 @@ async fn restore_and_migrate(database: &TestDatabase, fixture: &str) {
     let dump = format!("{}/tests/fixtures/{fixture}.sql.gz", env!("CARGO_MANIFEST_DIR"));
     let restored = Command::new("sh").args(["-c", restore, "sh", &dump, url]).output().unwrap();
     assert!(restored.status.success(), "{restored:?}");
+}
 
+async fn migrate_intact(database: &TestDatabase) {
+    let url = &database.stores.database_url;
     // Every column of these tables, as the dump has them, except those that the migrations drop.
     let contents = "select format('select row(%s)::text collate \"C\" from %I order by 1', string_agg(quote_ident(column_name), ','), table_name)
                     from information_schema.columns where table_schema = 'public' and table_name in ('submissions', 'judge_requests',
@@ -64,8 +75,9 @@ async fn restore_and_migrate(database: &TestDatabase, fixture: &str) {
                         'webhook_endpoints', 'webhook_deliveries', 'imported_submissions', 'submission_keys', 'cutover_rules',
                         'display_names', 'my_cursor', 'my_board', 'problem_versions', 'problem_files',
                         'problem_file_chunks', 'counted_scores', 'my_grades', 'verifications')
-                    and column_name not in ('is_graced', 'format_version')
-                    and (table_name, column_name) <> ('submissions', 'fair_tag') group by table_name";
+                    and column_name not in ('is_graced', 'format_version', 'purpose', 'headers', 'report_sanitised')
+                    and (table_name, column_name) not in
+                        (('submissions', 'fair_tag'), ('submissions', 'body_hash'), ('results', 'body_hash')) group by table_name";
     let contents = database.rows(contents).await.join(";");
     // A migration adds this lane.
     let contents = contents.replace("from lanes", "from lanes where name <> 'run'");
@@ -305,7 +317,17 @@ async fn the_eleventh_release_keeps_its_results() {
 /// groups, a manager and several passes.
 #[actix::test]
 async fn the_twelfth_release_keeps_its_results() {
-    let database = assert_keeps_moodle_results("format-12").await;
+    assert_rejudges_new_kinds("format-12").await;
+}
+
+/// `format-13.sql.gz` is a dump of the same course, which version 0.12.0 wrote.
+#[actix::test]
+async fn the_thirteenth_release_keeps_its_results() {
+    assert_rejudges_new_kinds("format-13").await;
+}
+
+async fn assert_rejudges_new_kinds(fixture: &str) {
+    let database = assert_keeps_moodle_results(fixture).await;
     let service = start_judging(database, "cpp,python").await;
 
     assert_rejudge_keeps_scores(&service.database, "user_id = 'dee'", 1).await;

@@ -1,5 +1,6 @@
 //! Attempts: which entry begins one, how a POST's end is recorded, and what progress changes.
 
+use judge_relay_protocol::deadline::DeadlinePolicy;
 use judge_relay_protocol::submission::{Applied, NoNeed};
 use judge_relay_protocol::{Generation, SubmissionId, Verdict};
 use judge_relay_store::delivery::attempts::{
@@ -40,26 +41,20 @@ async fn an_entry_begins_one_attempt_with_the_stored_text_and_a_deadline() {
 }
 
 #[tokio::test]
-async fn deadlines_are_the_same_whether_an_attempt_is_begun_at_once_or_looked_at_closely() {
+async fn extreme_limits_still_get_a_deadline() {
     let database = TestDatabase::fresh().await;
-    for (cases, cpu_time_ms, compile_time_ms) in
-        [(0, 1, 1), (1, 15_000, 1), (7, 3_333, 9_999), (40, 10_000, 10_000), (1_000, 2_000_000_000, 2_000_000_000)]
-    {
-        let submissions = database.submit(2).await;
-        let facts = format!("{cases}, {cpu_time_ms}, {compile_time_ms}");
+    let DeadlinePolicy { floor, ceiling, .. } = attempt_rules().deadlines;
+    for (limits, expected) in [("0, 1, 1", floor), ("1000, 2000000000, 2000000000", ceiling)] {
+        let id = database.submit(1).await[0];
         database
-            .execute(&format!("update judge_requests set (case_count, cpu_time_ms, compile_time_ms) = ({facts})"))
+            .execute(&format!("update judge_requests set (case_count, cpu_time_ms, compile_time_ms) = ({limits})"))
             .await;
-        let entries = [database.entry(submissions[0]).await, database.entry(submissions[1]).await];
-        let unknown = JudgingRequest { submission: SubmissionId(Uuid::from_u128(5)), ..entries[0].clone() };
-        database.begin(&entries[..1]).await;
-        let begun = database.begin_any(&[entries[1].clone(), unknown]).await;
+        let entry = database.entry(id).await;
+        let unknown = JudgingRequest { submission: SubmissionId(Uuid::from_u128(5)), ..entry.clone() };
+        let begun = database.begin_any(&[entry, unknown]).await;
         assert!(matches!(begun[..], [Begun::Send(_), Begun::NoNeed(NoNeed::Unknown)]), "{begun:?}");
-        let limits = "select count(*), count(distinct running_limit_ms),
-                             count(distinct round(extract(epoch from deadline_at - started_at)::numeric, 1))
-                      from judge_attempts where finished_at is null";
-        assert_eq!(database.row(limits).await, "2 1 1", "{facts}");
-        database.execute("update judge_attempts set state = 'finished', finished_at = clock_timestamp()").await;
+        let limit = format!("select running_limit_ms from judge_attempts where submission_id = '{id}'");
+        assert_eq!(database.row(&limit).await, expected.as_millis().to_string());
     }
 }
 
@@ -111,6 +106,17 @@ async fn two_copies_of_an_entry_on_two_connections_begin_one_attempt() {
         assert_eq!(sent, 1, "{one:?} {other:?}");
     }
     assert_eq!(database.row("select count(*) from judge_attempts").await, "10");
+}
+
+#[tokio::test]
+async fn an_attempt_does_not_wait_for_a_transaction_that_only_refers_to_its_submission() {
+    let database = TestDatabase::fresh().await;
+    let submission = database.submit(1).await[0];
+    let entries = [database.entry(submission).await];
+    let grading = connect(&database.stores.database_url).await;
+    grading.batch_execute("begin; select from submissions for key share").await.unwrap();
+    database.begin(&entries).await;
+    assert_eq!(database.row(ROW).await, "judging 1 0");
 }
 
 #[tokio::test]

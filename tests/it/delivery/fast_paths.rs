@@ -1,11 +1,9 @@
-//! The fast ways to begin an attempt and to write a verdict give the same result as the general ways.
+//! The fast way to write a verdict gives the same result as the general way.
 
-use judge_relay_protocol::Generation;
-use judge_relay_store::delivery::attempts::{Begun, JudgingRequest, ToSend, begin};
 use judge_relay_store::delivery::submissions::NewSubmission;
 
 use crate::harness::database::TestDatabase;
-use crate::harness::seed::{attempt_rules, finish, new_submission};
+use crate::harness::seed::{finish, new_submission};
 
 const WRITTEN_TABLES: [&str; 9] = [
     "submissions",
@@ -48,39 +46,6 @@ async fn compare(table: &str, is_fast: &str, steps: impl AsyncFn(&TestDatabase) 
     assert_eq!(general.row("select is_called from refusals").await, "t", "the fast way was not refused");
     by_fast.iter().zip(&by_general).for_each(|(fast, general)| assert_eq!(fast, general));
     assert_eq!(by_fast.len(), by_general.len());
-}
-
-fn describe(begun: Begun) -> String {
-    let Begun::Send(job) = begun else { return format!("{begun:?}") };
-    let ToSend { generation, tenant, user_id, body, definition, details, .. } = job;
-    let is_rejudge = job.rejudge_age_ms.is_some();
-    format!("{generation:?} {tenant} {user_id} {body} {definition:?} {details:?} {is_rejudge} {}", job.is_rescue)
-}
-
-/// `attempts.rs` compares the deadlines.
-#[tokio::test]
-async fn both_ways_begin_the_same_attempts() {
-    compare("judge_attempts", "current_query() like '-- The fast path%'", async |database| {
-        let mut outcomes = Vec::new();
-        for state in ["pending", "judging", "parked", "cancelled"] {
-            for (is_rejudged, generation) in [(false, 1), (false, 2), (true, 1), (true, 2)] {
-                let case = format!("{state}-{is_rejudged}-{generation}");
-                let id = database.submit_all(&[new_submission(&case)]).await[0];
-                if is_rejudged {
-                    database.rejudge(id).await;
-                }
-                let entries = [JudgingRequest { generation: Generation(generation), ..database.entry(id).await }];
-                // The second time, an attempt may be live.
-                for _ in 0..2 {
-                    database.execute(&format!("update submissions set state = '{state}' where id = '{id}'")).await;
-                    let begun = begin(&database.pool, &entries, &attempt_rules()).await.unwrap().remove(0);
-                    outcomes.push(format!("{case}: {}", describe(begun)));
-                }
-            }
-        }
-        outcomes
-    })
-    .await;
 }
 
 #[tokio::test]

@@ -160,7 +160,8 @@ async fn bodies_that_jsonb_refuses_are_kept_whole_and_readable() {
         let applied = database.apply(&[incoming(&attempt, body)]).await;
         assert!(applied[0].has_effect(), "body {n}: {applied:?}");
         let stored = format!(
-            "select encode(sha256(body), 'hex') = encode(body_hash, 'hex'), length(body), report is not null,
+            "select sha256(body) = (select finish_hash from judge_attempts a where a.judge_id = results.judge_id),
+                    length(body), report is not null,
                     coalesce(jsonb_typeof(report #> '{{result,cases}}'), '-')
              from results where judge_id = '{}'",
             attempt.judge_id.0

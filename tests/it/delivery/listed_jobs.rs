@@ -44,9 +44,10 @@ async fn report_all(relay: &TestApp<ByHand>, statuses: Vec<Value>) {
 }
 
 pub fn poll_of(statuses: Vec<Value>) -> Poll {
-    let response = |mut status: Value| {
-        status["features"] = json!(["jobs"]);
-        Response { status: serde_json::from_value(status).unwrap(), is_listed: true, ..Response::default() }
+    let response = |status: Value| Response {
+        status: serde_json::from_value(status).unwrap(),
+        is_listed: true,
+        ..Response::default()
     };
     Poll { responses: statuses.into_iter().map(response).collect(), ..Poll::default() }
 }
@@ -132,8 +133,8 @@ async fn deferred_jobs_wait_for_their_repair() {
         lacking(&[data]).await;
         assert_eq!(resend(relay).await, 2);
         assert_eq!(relay.standing(ids[0]).await, "judging 1 ∅", "the deferral has cost no attempt");
-        database.execute("update controller_reports set report = report #- '{waiting,stuck}'").await;
-        assert_eq!(resend(relay).await, 0, "the report of an older replica shows no repair");
+        database.execute("update controller_reports set report = report - 'waiting'").await;
+        assert_eq!(resend(relay).await, 0, "a report without a list of jobs shows no repair");
         database.execute("update outbox_events set occurred_at = now() - interval '61 s'").await;
         assert_eq!(resend(relay).await, 1);
     })

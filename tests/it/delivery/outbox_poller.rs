@@ -1,6 +1,6 @@
 //! OutboxPoller: what is claimed, what is not, and what a claim that comes to nothing leaves behind.
 
-use judge_relay::actors::delivery::stream_publisher::publish;
+use judge_relay::actors::delivery::stream_publisher::{Resources, publish};
 use judge_relay::actors::{Engine, PublishBatch, PublishReport};
 use judge_relay_protocol::Destination;
 use judge_relay_store::delivery::outbox;
@@ -160,7 +160,7 @@ async fn claim_and_publish(engine: &Engine) -> PublishReport {
     let lanes = [(Destination::of_lane("default"), 10)];
     let mut rows = outbox::claim_lanes(&engine.pool, engine.instance, lease, &lanes).await.unwrap();
     rows.extend(outbox::claim_events(&engine.pool, engine.instance, lease, 10).await.unwrap());
-    publish(engine, PublishBatch { rows, claimed_at, lease }).await
+    publish(&Resources::of(engine), PublishBatch { rows, claimed_at, lease }).await
 }
 
 #[actix::test]

@@ -42,6 +42,7 @@ pub async fn at_controller(relay: &TestApp<ByHand>) -> ToSend {
         body: String::new(),
         definition: None,
         details: None,
+        site_languages: None,
         rejudge_age_ms: None,
         tenant: String::new(),
         user_id: String::new(),

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use judge_relay::actors::delivery::stream_publisher::publish;
+use judge_relay::actors::delivery::stream_publisher::{Resources, publish};
 use judge_relay::actors::{PublishBatch, PublishReport};
 use judge_relay_protocol::Destination;
 use judge_relay_store::delivery::outbox::{self, Leased};
@@ -21,7 +21,7 @@ async fn claim(relay: &TestApp<ByHand>) -> Vec<Leased> {
 
 async fn publish_rows(relay: &TestApp<ByHand>, rows: Vec<Leased>) -> PublishReport {
     let lease = relay.engine().config.pace.lease;
-    publish(relay.engine(), PublishBatch { rows, claimed_at: Instant::now(), lease }).await
+    publish(&Resources::of(relay.engine()), PublishBatch { rows, claimed_at: Instant::now(), lease }).await
 }
 
 async fn length(relay: &TestApp<ByHand>) -> usize {
@@ -164,7 +164,7 @@ async fn a_batch_that_waited_until_its_lease_was_about_to_end_is_not_sent() {
     let rows = claim(relay).await;
     let pace = &relay.engine().config.pace;
     let claimed_at = Instant::now().checked_sub(pace.lease).unwrap();
-    let report = publish(relay.engine(), PublishBatch { rows, claimed_at, lease: pace.lease }).await;
+    let report = publish(&Resources::of(relay.engine()), PublishBatch { rows, claimed_at, lease: pace.lease }).await;
     assert!(report.outage.is_some());
     assert_eq!(length(relay).await, 0);
     relay.run_until_settled().await;
@@ -198,7 +198,7 @@ async fn while_redis_is_silent_no_transaction_is_open_and_submissions_are_taken(
     }
     let has_ended = Cell::new(false);
     let publishing = async {
-        publish(engine, PublishBatch { rows, claimed_at, lease }).await;
+        publish(&Resources::of(engine), PublishBatch { rows, claimed_at, lease }).await;
         has_ended.set(true);
     };
     let looking = async {

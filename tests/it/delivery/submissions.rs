@@ -38,6 +38,8 @@ async fn the_oldest_waiting_submission_is_found() {
     let oldest = lanes::oldest_waiting(&database.pool).await.unwrap().unwrap();
     assert_eq!(oldest.id, first.0);
     assert_eq!(oldest.tenant, TENANT);
+    database.execute("update outbox_events set quarantined_at = now()").await;
+    assert_eq!(lanes::oldest_waiting(&database.pool).await.unwrap().unwrap().id, first.0, "also in quarantine");
 }
 
 #[tokio::test]

@@ -127,23 +127,17 @@ async fn share_a_broken_checker(relay: &TestApp<ByHand>) {
 }
 
 #[actix::test]
-async fn a_checker_that_two_problems_share_counts_against_them_unless_nothing_else_is_judged() {
-    for (has_company, parked, state) in [(true, "6", Availability::Available), (false, "0", Availability::Failing)] {
-        let relay = &TestApp::builder().by_hand().await;
-        share_a_broken_checker(relay).await;
-        for round in 0..5 {
-            relay.time_passes().await;
-            round_trip(relay).await;
-            relay.reconcile().await;
-            assert!(!relay.controller().await.judgers_at_fault);
-            if has_company && round == 0 {
-                relay.database.execute(RETRY_LATER).await;
-                relay.submit_item(of_new_problem("// verdict: ac")).await;
-                round_trip(relay).await;
-            }
-        }
-        assert_eq!((relay.database.row(PARKED).await.as_str(), relay.controller().await.state), (parked, state));
+async fn a_checker_that_two_problems_share_counts_against_them_even_if_nothing_else_is_judged() {
+    let relay = &TestApp::builder().by_hand().await;
+    share_a_broken_checker(relay).await;
+    for _ in 0..5 {
+        relay.time_passes().await;
+        round_trip(relay).await;
+        relay.reconcile().await;
+        let controller = relay.controller().await;
+        assert!(!controller.judgers_at_fault && controller.state == Availability::Available);
     }
+    assert_eq!(relay.database.row(PARKED).await, "6");
 }
 
 #[actix::test]
@@ -184,7 +178,7 @@ async fn a_broken_checker_is_one_incident_until_it_is_mended() {
     upload_pairs(pool, TENANT, "p", &[("1", "1")]).await;
     judge("system_compile_error").await;
     judge("system_compile_error").await;
-    assert_eq!(codes(problems().await), ["checker_failing", "dead_letters", "system_errors"]);
+    assert_eq!(codes(problems().await), ["checker_failing", "dead_letters"]);
     assert_eq!(codes(incidents(&problems().await)), ["checker_failing"]);
 
     judge("wa").await;
@@ -470,6 +464,19 @@ async fn an_attempt_that_only_its_address_knows_gives_no_place_back() {
 }
 
 #[tokio::test]
+async fn errors_that_a_program_can_cause_never_blame_the_judge() {
+    for (kind, state) in
+        [("SystemUnsupported", "available"), ("SystemRuntimeError", "available"), ("SystemError", "failing")]
+    {
+        let database = TestDatabase::fresh().await;
+        for attempt in at_controller(&database, 6).await {
+            apply(&database, &[finish(&attempt, kind)]).await;
+        }
+        assert_eq!(database.row(STATE).await, state, "{kind}");
+    }
+}
+
+#[tokio::test]
 async fn another_limit_is_believed_from_the_next_finish_on() {
     let database = TestDatabase::fresh().await;
     let all = at_controller(&database, 6).await;
@@ -530,6 +537,7 @@ async fn never_called_back(relay: &TestApp<ByHand>) -> ToSend {
         body: String::new(),
         definition: None,
         details: None,
+        site_languages: None,
         rejudge_age_ms: None,
         tenant: String::new(),
         user_id: String::new(),

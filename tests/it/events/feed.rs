@@ -354,8 +354,8 @@ async fn two_thousand_waits_share_one_query_and_leave_intake_its_connections() {
     let service = start(&[]).await;
     let database = &service.database.client;
     rows(database, PAUSE).await;
-    let parked = "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state)
-                  select gen_random_uuid(), 'default', n, sha256(''), 'u', 'p', 'default', 'parked' from generate_series(1, 2000) n
+    let parked = "insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane, state)
+                  select gen_random_uuid(), 'default', n, 'u', 'p', 'default', 'parked' from generate_series(1, 2000) n
                   returning id";
     let ids = rows(database, parked).await;
     let mut sockets = Vec::new();

@@ -228,10 +228,6 @@ async fn a_late_verdict_ends_the_quarantine_of_its_intent() {
         outbox::release(&database.pool, &poison, LEASE).await.unwrap();
         assert_eq!(database.row(QUARANTINED).await, "0", "live: {is_live}, quarantined first: {is_quarantined_first}");
     }
-    // As the previous version leaves them.
-    database.execute("update outbox_events set quarantined_at = superseded_at").await;
-    quarantine::sweep(&database.pool).await.unwrap();
-    assert_eq!(database.row(QUARANTINED).await, "0");
 }
 
 #[actix::test]

@@ -55,7 +55,7 @@ impl Process {
         instances::heartbeat(&engine.pool, engine.instance, "test").await.expect("PostgreSQL is there");
         let shared = || Arc::clone(&engine);
         let arbiter = Arbiter::current();
-        let for_publisher = shared();
+        let for_publisher = Arc::new(stream_publisher::Resources::of(&engine));
         let publisher = supervise(&arbiter, registry, stream_publisher::supervised().expect("limits fit"), move |_| {
             StreamPublisher::new(for_publisher)
         });
@@ -66,13 +66,15 @@ impl Process {
             let controller = controller(&for_dispatcher);
             JudgeDispatcher::new(handle, for_dispatcher, controller)
         });
-        let for_applier = shared();
+        let for_applier = result_applier::Resources::of(&engine);
         let policy = result_applier::supervised().expect("limits fit");
         let applier = supervise(&arbiter, registry, policy, move |handle| ResultApplier::new(handle, for_applier));
-        let poller = ManualActor::new(outbox_poller::OutboxPoller::new(shared(), publisher));
+        let poller =
+            ManualActor::new(outbox_poller::OutboxPoller::new(outbox_poller::Resources::of(&engine), publisher));
         let dispatcher_state = ManualDispatcher::new(DispatcherState::new(shared(), controller(&engine)));
         let monitor = ManualActor::new(controller_monitor::ControllerMonitor::new(shared(), controller(&engine)));
-        let reaper = ManualActor::new(pel_reaper::PelReaper::new(shared(), dispatcher.clone(), applier.clone()));
+        let for_reaper = pel_reaper::Resources::of(&engine);
+        let reaper = ManualActor::new(pel_reaper::PelReaper::new(for_reaper, dispatcher.clone(), applier.clone()));
         let addresses = &engine.addresses;
         addresses.callback_news.connect(dispatcher_state.address());
         addresses.controller_fault.connect(dispatcher_state.address());
@@ -83,7 +85,7 @@ impl Process {
             poller.address().clone().recipient(),
             reaper.address().clone().recipient(),
         ]);
-        let apply_queue = ApplyQueue::new(shared());
+        let apply_queue = ApplyQueue::new(result_applier::Resources::of(&engine));
         let buffer_reader = Mutex::new(BufferReader::new(engine.config.pace.batch));
         Process { poller, dispatcher_state, monitor, apply_queue, buffer_reader, reaper, dispatcher, applier, engine }
     }
@@ -204,16 +206,16 @@ pub fn panicking_at_first_item(engine: &Engine) -> Arc<Engine> {
 /// The two actors behind the callback endpoint.
 pub(super) fn front(engine: &Arc<Engine>, registry: &Registry) -> Addr<CallbackVerifier> {
     let arbiter = Arbiter::current();
-    let for_applier = Arc::clone(engine);
+    let for_applier = result_applier::Resources::of(engine);
     let policy = result_applier::supervised().expect("limits fit");
     let applier = supervise(&arbiter, registry, policy, move |handle| ResultApplier::new(handle, for_applier));
-    let for_verifier = Arc::clone(engine);
+    let for_verifier = callback_verifier::Resources::of(engine);
     let policy = callback_verifier::supervised().expect("limits fit");
     supervise(&arbiter, registry, policy, move |handle| CallbackVerifier::new(handle, for_verifier, applier))
 }
 
 pub(super) fn serve(listener: TcpListener, config: &Arc<Config>, verifier: Addr<CallbackVerifier>) -> ServerHandle {
-    let check = web::Data::new(CallbackCheck::new(Arc::clone(config), verifier));
+    let check = web::Data::new(CallbackCheck::new(config, verifier));
     let server = HttpServer::new(move || {
         let check = check.clone();
         App::new().configure(|service| callback_endpoint::configure(service, check))

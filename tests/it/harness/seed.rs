@@ -53,7 +53,6 @@ pub fn new_submission(key: &str) -> NewSubmission {
     NewSubmission {
         id: SubmissionId(Uuid::now_v7()),
         idempotency_key: key.to_owned(),
-        body_hash: Sha256::digest(key).into(),
         content_hash: Sha256::digest(key).into(),
         external_id: None,
         user_id: "user".to_owned(),
@@ -263,6 +262,7 @@ pub fn unknown_attempt(submission: SubmissionId, generation: i32) -> ToSend {
         body: String::new(),
         definition: None,
         details: None,
+        site_languages: None,
         rejudge_age_ms: None,
         tenant: String::new(),
         user_id: String::new(),

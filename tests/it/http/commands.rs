@@ -93,7 +93,10 @@ async fn a_replay_is_previewed_made_read_and_cancelled() {
     scene.act(OPERATOR, &format!("{address}:cancel"), &Value::Null).await.problem(409);
     let record = "select string_agg(actor || ' ' || action || ' ' || outcome, '; ' order by at) from operator_actions
                   where action <> 'token.create'";
-    let expected = "operator of judge event_replay.create done; operator of judge event_replay.cancel done; \
+    let expected = "operator of judge event_replay.create done; \
+                    viewer of judge event_replay.cancel The token's role does not allow this; \
+                    viewer of judge event_replay.create The token's role does not allow this; \
+                    operator of judge event_replay.cancel done; \
                     operator of judge event_replay.cancel it is cancelled; only a replay that is running can be cancelled";
     assert_eq!(scene.one(record).await, expected);
     let bad = scene.act(OPERATOR, REPLAYS, &json!({"selection": {"ids": []}, "more": 1})).await;

@@ -93,16 +93,38 @@ async fn nothing_is_done_for_another_site() {
     assert_eq!(scene.one(RECORD).await, "");
     assert_eq!(pause(&[("X-Judge-Relay-Form", &form)]).await.json()["paused"], true);
     assert_eq!(scene.one(RECORD).await, "operator of judge: lane.pause: done: 1");
-    let sign_out = async |form: &str| {
-        let headers = [FORM, ("Cookie", &session)];
-        scene.send("POST", "/dashboard/sign-out", "", &headers, format!("form={form}")).await
+    let sign_out = async |header: (&str, &str)| {
+        scene.send("POST", "/dashboard/sign-out", "", &[header, ("Cookie", &*session)], "").await
     };
-    assert_eq!(sign_out("made-up").await.header("set-cookie"), None);
-    assert!(sign_out(&form).await.header("set-cookie").is_some_and(|cookie| cookie.contains("Max-Age=0")));
+    for header in [("Sec-Fetch-Site", "same-site"), ("Origin", "https://other.test")] {
+        let refused = sign_out(header).await;
+        assert_eq!((refused.status, refused.header("set-cookie")), (403, None));
+    }
+    let signed_out = sign_out(("Sec-Fetch-Site", "same-origin")).await;
+    assert!(signed_out.header("set-cookie").is_some_and(|cookie| cookie.contains("Max-Age=0")));
     let policy = page.header("content-security-policy").expect("a policy");
     assert!(policy.contains("script-src 'self'") && !policy.contains("unsafe"), "{policy}");
     let from_a_mail = scene.send("GET", "/dashboard/lanes", "", &[("Sec-Fetch-Site", "cross-site")], "").await;
     assert!(from_a_mail.text.contains("http-equiv=\"refresh\""), "{}", from_a_mail.text);
+}
+
+#[actix::test]
+async fn links_lead_on_and_keep_the_query_and_the_tenant() {
+    let scene = scene().await;
+    for (page, target) in
+        [("sign-in", "./"), ("manual/", "../manual/docs/README.md"), ("manual", "./manual/docs/README.md")]
+    {
+        assert_eq!(scene.page("a=b", page).await.header("location"), Some(target), "{page}");
+    }
+    let form = scene.page("a=b", "audit?q=pause").await;
+    assert!(form.text.contains("language=zh&amp;to=audit%3Fq%3Dpause"), "{}", form.text);
+
+    let session = scene.session(ADMIN).await;
+    let missing = scene.page(&session, "webhooks/none?tenant=other").await.text;
+    assert!(missing.contains(r#"<a href="../?tenant=other">Overview</a>"#), "{missing}");
+    assert!(missing.contains(r#"<option value="other">"#) && !missing.contains("unknown-tenant"), "{missing}");
+    assert!(scene.page(&session, "lanes?tenant=ohter").await.text.contains("unknown-tenant"));
+    assert!(!scene.page(&scene.session(OPERATOR).await, "lanes").await.text.contains("<datalist"));
 }
 
 #[actix::test]
@@ -152,6 +174,7 @@ async fn pages(scene: &TestApp<ApiOnly>) -> Vec<String> {
         "problems",
         "rejudges",
         "replays",
+        "disqualifications",
         "lanes",
         "actors",
         "relay",
@@ -338,8 +361,8 @@ const QUOTED: &str = "
         select gen_random_uuid(), id, 1, 'closed', 'refused', 'int main() { return 42; }', clock_timestamp(), clock_timestamp()
         from submissions
     ), result as (
-        insert into results (id, judge_id, submission_id, generation, disposition, reason, body, body_hash, via, received_at)
-        select gen_random_uuid(), gen_random_uuid(), id, 1, 'system_error', 'int main() { return 42; }', '', '', 'callback', clock_timestamp()
+        insert into results (id, judge_id, submission_id, generation, disposition, reason, body, via, received_at)
+        select gen_random_uuid(), gen_random_uuid(), id, 1, 'system_error', 'int main() { return 42; }', '', 'callback', clock_timestamp()
         from submissions returning 1
     )
     select count(*)::text from result";

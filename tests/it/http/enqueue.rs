@@ -3,7 +3,6 @@
 use serde_json::json;
 
 use super::{ADMIN, CLIENT, api, request, submission};
-use crate::delivery::enqueue::{downgrade, upgrade};
 use crate::harness::app::{Answer, ApiOnly, TestApp};
 use crate::harness::command::run_on;
 use crate::harness::database::rows;
@@ -40,19 +39,13 @@ fn call(key: &str, user: &str, request: &str) -> String {
 }
 
 #[actix::test]
-async fn a_retry_in_another_notation_is_the_same_submission_also_for_keys_of_earlier_versions() {
+async fn a_retry_in_another_notation_is_the_same_submission() {
     let scene = api().await;
     let database = &scene.database.client;
     let [reordered, spaced, _] = notations();
-    let id = post(&scene, "old-http", "u", &reordered).await.json()["id"].clone();
-    downgrade(database).await;
-    let by_old_version = rows(database, &call("old-http", "u", &reordered)).await;
-    assert_eq!(json!(by_old_version), json!([id]), "during a rolling update the earlier version knows our keys");
-    rows(database, &call("old-sql", "u", &spaced)).await;
-    upgrade(database).await;
     post(&scene, "http", "u", &reordered).await;
     rows(database, &call("sql", "u", &spaced)).await;
-    for key in ["old-http", "old-sql", "http", "sql"] {
+    for key in ["http", "sql"] {
         let id = rows(database, &format!("select id from submissions where idempotency_key = '{key}'")).await;
         for text in notations() {
             assert_eq!(post(&scene, key, "u", &text).await.json()["id"], id[0], "{key}: {text}");
@@ -66,7 +59,7 @@ async fn a_retry_in_another_notation_is_the_same_submission_also_for_keys_of_ear
     }
     // Retention removes the first request of a rejudged submission.
     rows(database, "delete from judge_requests").await;
-    for (key, text) in [("old-http", &reordered), ("http", &spaced), ("sql", &reordered)] {
+    for (key, text) in [("http", &spaced), ("sql", &reordered)] {
         assert_eq!(post(&scene, key, "u", text).await.json()["id"], rows(database, &call(key, "u", text)).await[0]);
     }
 }

@@ -63,8 +63,8 @@ async fn a_locked_row_costs_its_caller_a_503_and_nobody_else_anything() {
     let item = crate::harness::seed::new_submission("locked");
     // Somebody else is about to commit the same key of the same tenant.
     let insert = format!(
-        "begin; insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
-         values ('{}', 'judge', 'locked', sha256('x'), 'u', 'p', 'default')",
+        "begin; insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane)
+         values ('{}', 'judge', 'locked', 'u', 'p', 'default')",
         item.id.0
     );
     other.batch_execute(&insert).await.unwrap();

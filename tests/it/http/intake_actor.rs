@@ -101,8 +101,8 @@ async fn a_held_key_does_not_hold_up_the_others() {
     let database = TestDatabase::fresh().await;
     database.execute("begin").await;
     for key in ["held", "held too"] {
-        let row = "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
-                   values (gen_random_uuid(), 'judge', '{}', sha256('x'), 'u', 'p', 'default')";
+        let row = "insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane)
+                   values (gen_random_uuid(), 'judge', '{}', 'u', 'p', 'default')";
         database.execute(&row.replace("{}", key)).await;
     }
     let intake = start(&database, 8, PATIENCE * 10);
@@ -114,8 +114,8 @@ async fn a_held_key_does_not_hold_up_the_others() {
 #[actix::test]
 async fn new_statements_run_while_a_held_key_is_isolated() {
     let database = TestDatabase::fresh().await;
-    let hold = "begin; insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
-                values (gen_random_uuid(), 'judge', '0', sha256('x'), 'u', 'p', 'default')";
+    let hold = "begin; insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane)
+                values (gen_random_uuid(), 'judge', '0', 'u', 'p', 'default')";
     database.execute(hold).await;
     let intake = start(&database, 1, PATIENCE * 10);
     let mut calls = queue_all(&intake, 0..129).await;

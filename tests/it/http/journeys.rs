@@ -166,6 +166,7 @@ async fn every_step_to_a_verdict_shows_where_the_submission_is() {
     let body = tracked.read().await;
     assert_eq!((&body["verdict"], &body["verdict_generation"]), (&json!("wrong_answer"), &json!(1)));
     case["verdict"] = json!("wrong_answer");
+    case["public"] = json!(false);
     assert_eq!((&body["cases"], &body["compile_message"]), (&json!([case]), &json!("a warning")));
     assert_eq!((&body["time_max_ms"], &body["memory_max_bytes"]), (&json!(7), &json!(4096)));
     assert_eq!((&body["external_id"], &body["scope"]), (&json!("x1"), &json!({})));
@@ -242,6 +243,7 @@ async fn cases_that_jsonb_could_not_hold_are_still_shown() {
     let shown = tracked.read().await["cases"][0].clone();
     let expected = json!({
         "kind": "RuntimeError", "verdict": "runtime_error", "time": 1.5, "memory": null, "extraMessage": "a\u{fffd}b",
+        "public": false,
     });
     assert_eq!(shown, expected);
 }

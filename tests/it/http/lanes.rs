@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, RECORD, scene};
-use super::{CLIENT, token_row};
+use super::{ADMIN, CLIENT, token_row};
 use crate::harness::app::{ApiOnly, TestApp};
 
 const LANES: &str = "/v1/admin/lanes";
@@ -60,6 +60,40 @@ async fn weight_cap_and_reserve_are_set_and_every_bad_number_is_named() {
     let before = "select details #>> '{before,weight}' || ' ' || (details #>> '{after,weight}') from operator_actions
                   where action = 'lane.set' order by at limit 1";
     assert_eq!(scene.one(before).await, "1 2");
+}
+
+#[actix::test]
+async fn reserves_must_leave_room_for_the_other_lanes() {
+    let scene = scene().await;
+    let set = async |lane: &str, body: Value| {
+        scene.send("PATCH", &format!("{LANES}/{lane}"), OPERATOR, &[], body.to_string()).await
+    };
+    for (lane, change, status) in [
+        ("contest", json!({"reserve": 512}), 409),
+        ("contest", json!({"reserve": 500}), 200),
+        ("default", json!({"reserve": 12}), 409),
+        ("default", json!({"reserve": 11}), 200),
+        ("default", json!({"in_flight_cap": 10}), 409),
+        ("default", json!({"in_flight_cap": 10, "reserve": 10}), 200),
+        ("default", json!({"reserve": 11}), 409),
+    ] {
+        assert_eq!(set(lane, change.clone()).await.status, status, "{lane} {change}");
+    }
+    // After the global cap has shrunk, reserves can be lowered step by step.
+    scene.database.execute(r#"update controller_state set model = model || '{"cap": 100}'"#).await;
+    assert_eq!(set("contest", json!({"reserve": 400, "weight": 2})).await.status, 200);
+    let refused = set("contest", json!({"reserve": 401})).await.problem(409);
+    assert!(refused["detail"].as_str().unwrap().contains("must be at most 89"), "{refused}");
+    assert_eq!(scene.lane("contest").await["reserve"], 400);
+}
+
+#[actix::test]
+async fn a_configured_cap_limits_the_reserves_before_anything_is_judged() {
+    let scene = TestApp::builder().api_only(|options| options.in_flight_cap = Some(8)).await;
+    for (reserve, status) in [(8, 409), (7, 200)] {
+        let body = json!({"reserve": reserve}).to_string();
+        assert_eq!(scene.send("PATCH", &format!("{LANES}/contest"), ADMIN, &[], body).await.status, status);
+    }
 }
 
 #[actix::test]

@@ -55,3 +55,30 @@ async fn everything_that_matches_is_redriven_or_cancelled_after_a_look_at_it() {
     scene.act(CLIENT, cancel, &body(false)).await.problem(403);
     assert_eq!(scene.act(OPERATOR, cancel, &Value::Null).await.status, 415);
 }
+
+#[actix::test]
+async fn the_selection_of_a_preview_leaves_out_later_submissions() {
+    let scene = scene().await;
+    for verb in ["exclude", "cancel"] {
+        let path = format!("/v1/admin/submissions:{verb}");
+        scene.made(verb).await;
+        let dry = scene.act(OPERATOR, &path, &json!({"selection": {"problem_id": "p"}, "dry_run": true})).await.json();
+        scene.made(&format!("after-{verb}")).await;
+        let done = scene.act(OPERATOR, &path, &json!({"selection": dry["selection"]})).await.json();
+        assert_eq!((&done["done"], &done["refused"]), (&dry["count"], &json!([])), "{dry}");
+        let newest = "select state || (excluded_at is null) from submissions order by created_at desc limit 1";
+        assert_eq!(scene.one(newest).await, "pendingtrue");
+    }
+}
+
+#[actix::test]
+async fn the_bound_of_a_preview_leaves_out_later_dead_letters() {
+    let scene = scene().await;
+    let path = "/v1/admin/dead-letters:redrive";
+    scene.parked("shown").await;
+    let dry = scene.act(OPERATOR, path, &json!({"cause_class": "refused_400", "dry_run": true})).await.json();
+    let late = scene.parked("late").await;
+    let done = scene.act(OPERATOR, path, &json!({"cause_class": "refused_400", "before": dry["before"]})).await.json();
+    assert_eq!((&done["redriven"], &done["left"]), (&json!(1), &json!(0)), "{done}");
+    assert_eq!(listed(&scene, "state=parked").await, [late]);
+}

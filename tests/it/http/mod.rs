@@ -3,6 +3,7 @@
 
 mod actors;
 mod admin_lists;
+mod audit;
 mod batches;
 mod commands;
 mod corrections;
@@ -10,6 +11,7 @@ mod cutover;
 mod dashboard;
 mod dead_letters;
 mod disconnects;
+mod edits;
 mod encodings;
 mod enqueue;
 mod exhaustion;
@@ -23,7 +25,9 @@ mod names;
 mod notices;
 mod openapi;
 mod operation;
+mod operation_pages;
 pub mod operators;
+mod other_routes;
 mod own_events;
 mod quarantine;
 mod reports;

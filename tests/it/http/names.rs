@@ -157,8 +157,9 @@ async fn the_palette_finds_all_of_the_tenants_places_and_no_others() {
     token_row(&scene.pool, "stranger", "other", "viewer").await.unwrap();
     upload_zip(&scene.pool, "judge", "winter-sum", &zip_of_pairs(&[("1", "1")]), Default::default()).await.unwrap();
     // The first two rows are too old for the lists of courses and contests, and sort after all others.
-    let scopes = "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, course_id, contest_id)
-                  select lpad(n::text, 32, '0')::uuid, 'judge', 'more' || n, sha256(''), 'u2', 'p', 'default',
+    let scopes =
+        "insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane, course_id, contest_id)
+                  select lpad(n::text, 32, '0')::uuid, 'judge', 'more' || n, 'u2', 'p', 'default',
                       case when n % 2 = 0 then scope end, case when n % 2 = 1 then scope end
                   from generate_series(1, 1100) n, concat(case when n <= 2 then 'winter-' else 'a' end, n) scope";
     rows(&scene.database.client, scopes).await;
@@ -172,14 +173,15 @@ async fn the_palette_finds_all_of_the_tenants_places_and_no_others() {
 #[actix::test]
 async fn a_download_has_every_matching_row_and_no_formula() {
     let (scene, _) = with_three_parked().await;
-    let more = "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
-                select lpad(n::text, 32, '0')::uuid, 'judge', 'more' || n, sha256(''), 'u2', 'p', 'default' from generate_series(1, 450) n";
+    let more = "insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane)
+                select lpad(n::text, 32, '0')::uuid, 'judge', 'more' || n, 'u2', 'p', 'default'
+                from generate_series(1, 1050) n";
     rows(&scene.database.client, more).await;
     // A search waits only briefly for the index, which a busy machine may not finish in time.
     while judge_relay_store::reports::search::index::step(&scene.pool).await.unwrap() {}
     let records = download(&scene, OPERATOR, "submissions?user_id=u2&limit=5&format=csv").await;
     let ids: std::collections::HashSet<&str> = records[1..].iter().map(|record| &record[0]).collect();
-    assert_eq!((records.len(), ids.len(), &records[0][3], &records[1][3]), (452, 451, "user_name", "'=1+\"1\""));
+    assert_eq!((records.len(), ids.len(), &records[0][3], &records[1][3]), (1052, 1051, "user_name", "'=1+\"1\""));
 
     token_row(&scene.pool, "viewer", "judge", "viewer").await.unwrap();
     let records = download(&scene, "viewer", "dead-letters?search=ore&format=csv").await;

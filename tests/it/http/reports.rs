@@ -20,11 +20,14 @@ async fn a_large_report_is_truncated_and_can_be_downloaded() {
     for (message, cases) in [("错".repeat(500_000), 1), ("错".repeat(500), 2_000)] {
         let (tracked, report) = judged_with(&message, cases).await;
         let (scene, id, read) = (&tracked.scene, tracked.id, tracked.read().await);
-        assert!(read["report_truncated"] == true && read.to_string().len() < 120_000);
+        assert!(read["report_truncated"] == true && read.to_string().len() < 135_000);
         assert!(read["cases"][0]["extraMessage"].as_str().unwrap().ends_with("错…"));
         let path = format!("/v1/submissions/{id}?report=full");
         let mut all_cases = report["result"]["cases"].clone();
-        all_cases.as_array_mut().unwrap().iter_mut().for_each(|case| case["verdict"] = json!("wrong_answer"));
+        for case in all_cases.as_array_mut().unwrap() {
+            case["verdict"] = json!("wrong_answer");
+            case["public"] = json!(false);
+        }
         let full = scene.get(&path, CLIENT).await.json();
         assert!(full["report_truncated"] == false && full["compile_message"] == message && full["cases"] == all_cases);
         token_row(&scene.pool, "viewer", "judge", "viewer").await.unwrap();

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use tokio_postgres::{Client, Statement};
 use uuid::Uuid;
 
+use super::other_routes::OTHER_ROUTES;
 use super::{ADMIN, SOURCE, api_with, submission};
 use crate::harness::app::{Answer, ApiOnly, TestApp};
 use crate::harness::course::{FORM_TYPE, form_of};
@@ -41,14 +42,14 @@ struct Route {
 }
 
 impl Route {
-    /// From its name in the manual: `GET /v1/status` in backticks.
+    /// From its name, such as `GET /v1/status`, with or without backticks.
     fn named(name: &'static str, needs: &'static str) -> Route {
         let (method, path) = name.trim_matches('`').split_once(' ').unwrap();
         Route { needs, method, path }
     }
 }
 
-/// The API's routes that need a token, and the table of all others.
+/// The API's routes that need a token, and all others.
 fn routes() -> impl Iterator<Item = Route> {
     let sections = include_str!("../../../docs/reference/routes.md").split("\n### ");
     let with_token = sections.filter_map(|section| {
@@ -56,7 +57,7 @@ fn routes() -> impl Iterator<Item = Route> {
         Some(Route::named(section.lines().next()?, needs))
     });
     let others =
-        table("Requires").flat_map(|(needs, names)| names.split(", ").map(move |name| Route::named(name, needs)));
+        OTHER_ROUTES.iter().flat_map(|&(needs, names)| names.iter().map(move |&name| Route::named(name, needs)));
     with_token.chain(others)
 }
 
@@ -92,7 +93,7 @@ fn mounted_in(source: &str, prefix: &str) -> Vec<String> {
 }
 
 #[test]
-fn the_manual_lists_every_route() {
+fn every_route_is_listed() {
     let mut served: BTreeSet<String> = endpoints().iter().map(|one| format!("{} {}", one.method, one.path)).collect();
     served.extend(mounted_in(include_str!("../../../src/app/callback_endpoint.rs"), "/heng"));
     served.extend(mounted_in(include_str!("../../../crates/dashboard/src/lib.rs"), "/dashboard"));
@@ -106,7 +107,7 @@ fn the_manual_lists_every_route() {
     }
     let listed: BTreeSet<String> = routes().map(|route| format!("{} {}", route.method, route.path)).collect();
     let different: Vec<_> = served.symmetric_difference(&listed).collect();
-    assert!(different.is_empty(), "routes.md and security.md of docs/reference differ from the code: {different:?}");
+    assert!(different.is_empty(), "docs/reference/routes.md and other_routes.rs differ from the code: {different:?}");
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -163,6 +164,7 @@ impl Caller {
             "control" => None,
             // A loss concerns all tenants; each sees its own part.
             _ if route.path.contains("data-losses") => None,
+            _ if route.path.ends_with("users:reinstate") => (self.tenant != "judge").then_some(404),
             // Each tenant uploads its own problem of that id.
             _ if route.method == "PUT" => None,
             _ => (self.tenant != "judge" && route.path.contains('{')).then_some(404),
@@ -196,7 +198,8 @@ impl Caller {
         let mut path = path.to_owned();
         let body = match body {
             _ if method == "PUT" => crate::harness::problems::zip_of_pairs(&[("1", "1")]),
-            _ if path.ends_with("/gradings") => {
+            _ if path.ends_with("/gradebook") => b"Identifier,Name,Grade,Maximum\nParticipant 1,Ann,,10".to_vec(),
+            _ if method == "POST" && path.ends_with("/gradings") => {
                 path += "?course_id=c";
                 headers.push(("Content-Type", FORM_TYPE));
                 form_of(&[("hand_ins", &crate::harness::problems::zip_of(&[("ann_101_9001_a.pdf", "")]))])
@@ -285,6 +288,8 @@ impl Route {
             "/v1/old-verdicts" => json!({"items": [{"idempotency_key": id, "verdict": "accepted"}]}),
             "problems/{problem_id}" if self.method == "PATCH" => json!({"time_limit_ms": 1234}),
             "users:erase" => json!({"user_id": id, "confirm": true}),
+            "users:disqualify" => json!({"user_id": Uuid::new_v4()}),
+            "users:reinstate" => json!({"user_id": id}),
             "cutover" => json!({"percent": 100}),
             "lanes/{name}" => json!({"weight": 2}),
             "webhooks" => json!({"name": Uuid::new_v4(), "url": "https://judge.example/"}),
@@ -305,7 +310,7 @@ impl Route {
             rows(database, &format!("insert into user_stats (tenant, user_id) values ('judge', '{id}')")).await;
         }
         if self.path == "/v1/runs" {
-            rows(database, "update controller_state set features = '{jobs}'").await;
+            rows(database, "update controller_state set is_judger = true").await;
         }
         if self.path == "/v1/runs/{id}:cancel" {
             let run = SubmissionId::of_run(id);
@@ -321,6 +326,18 @@ impl Route {
         if self.path.ends_with(":store-time-limit") {
             let current = format!("(select id from problem_versions where problem_id = '{id}' and number = 2)");
             rows(database, &format!("update verifications set version_id = {current} where id = '{id}'")).await;
+        }
+        if self.path.ends_with("/gradings/confirmation") || self.path.ends_with("/gradings/gradebook") {
+            // A zero is withheld in a download of three, and goes into the gradebook otherwise.
+            let batch_size = if self.path.ends_with("/confirmation") { 3 } else { 1 };
+            let zero = format!(
+                "update submissions
+                 set state = 'judged', generation = 1, verdict = 'wrong_answer', counted_verdict = 'wrong_answer'
+                 where id = '{id}';
+                 update hand_ins set details = details::jsonb || jsonb_build_object('batch_size', {batch_size})
+                 where submission_id = '{id}'"
+            );
+            rows(database, &zero).await;
         }
         if self.path.ends_with("items:cancel") {
             let waiting = format!("update rejudge_items set state = 'waiting', message = null where batch_id = '{id}'");
@@ -412,7 +429,7 @@ async fn assert_live(scene: &TestApp<ApiOnly>, route: Route, path: &str, caller:
     caller.assert_content(route, &text);
 }
 
-/// Changes with every write to the objects, and with every action on record for their tenant.
+/// Changes with every write to the objects, and with every action on record for their tenant that a role allowed.
 const VERSIONS: &str = "
     select row(
         (select xmin from submissions where id = $1::text::uuid),
@@ -420,9 +437,10 @@ const VERSIONS: &str = "
         (select xmin from rejudge_batches where id = $1::text::uuid),
         (select xmin from event_replays where id = $1::text::uuid),
         (select xmin from webhook_endpoints where id = $1::text::uuid),
+        (select written_grades from hand_ins where submission_id = $1::text::uuid),
         array(select xmin from outbox_events where aggregate_id = $1::text::uuid order by event_id),
         array(select xmin from api_tokens where name = $2 order by token_hash),
-        (select count(*) from operator_actions where tenant = 'judge'),
+        (select count(*) from operator_actions where tenant = 'judge' and details -> 'caller_role' is null),
         (select count(*) from submissions where tenant = 'judge'),
         (select row(count(*), max(updated_at))::text from submissions where tenant = '~shadow:~shadow:judge'),
         (select count(*) from own_events where tenant = 'judge'),

@@ -1,19 +1,19 @@
 -- One object of each kind for rights.rs: a judged submission whose rejudge was parked, and an error text wherever one can be stored.
-insert into submissions (id, tenant, idempotency_key, body_hash, external_id, user_id, problem_id, lane, state, generation,
+insert into submissions (id, tenant, idempotency_key, external_id, user_id, problem_id, lane, state, generation,
                          last_generation, verdict_generation, verdict_judge_id, verdict, counted_verdict, judged_at, last_sequence)
-values ('$id', 'judge', '$id', sha256(''), 'private-data', 'private-data', 'private-data', 'default', 'parked', 2,
+values ('$id', 'judge', '$id', 'private-data', 'private-data', 'private-data', 'default', 'parked', 2,
         2, 1, '$id', 'accepted', 'accepted', clock_timestamp(), 1);
-insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state)
-values ('$run', '~shadow:~shadow:judge', '$run', sha256(''), '(run)', '(run)', 'run', 'cancelled');
+insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane, state)
+values ('$run', '~shadow:~shadow:judge', '$run', '(run)', '(run)', 'run', 'cancelled');
 insert into dead_letters (id, boundary, cause_class, message, submission_id, resolved_at, resolved_by, resolution)
 values ('$run', 'JudgeDispatcher', 'refused_400', 'tenant-error', '$run', clock_timestamp(), 'JudgeDispatcher', 'cancelled');
 insert into judge_requests (submission_id, generation, body) values ('$id', 2, '$request');
 insert into judge_attempts (judge_id, submission_id, generation, state, close_reason, answer, answered_at, deadline_at, finished_at)
 select gen_random_uuid(), '$id', 2, 'closed', reason, answer, clock_timestamp(), clock_timestamp(), clock_timestamp()
 from (values ('refused', 'tenant-error'), ('door', 'service-error')) as closed (reason, answer);
-insert into results (id, judge_id, submission_id, generation, disposition, reason, body, body_hash, report, via, received_at)
-values (gen_random_uuid(), '$id', '$id', 1, 'applied', null, '{}', '', '{"result": {"cases": []}}', 'callback', clock_timestamp()),
-       (gen_random_uuid(), gen_random_uuid(), '$id', 2, 'system_error', 'tenant-error', '', '', null, 'callback', clock_timestamp());
+insert into results (id, judge_id, submission_id, generation, disposition, reason, body, report, via, received_at)
+values (gen_random_uuid(), '$id', '$id', 1, 'applied', null, '{}', '{"result": {"cases": []}}', 'callback', clock_timestamp()),
+       (gen_random_uuid(), gen_random_uuid(), '$id', 2, 'system_error', 'tenant-error', '', null, 'callback', clock_timestamp());
 insert into dead_letters (id, boundary, cause_class, message, submission_id, generation, payload)
 values ('$id', 'JudgeDispatcher', 'refused_400', 'tenant-error', '$id', 2, '$request');
 insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, payload,
@@ -27,6 +27,8 @@ values ('$id', 'judge', 'private-data', 'private-data', '{}', '2020-01-01', cloc
 insert into event_log
 select position + 1, '$id', 'judge', 'submission', '$id', 'SubmissionJudged', '{"external_id": "private-data"}', 1, 1, '2020-01-01', '2020-01-01'
 from event_log_head;
+insert into disqualifications (id, tenant, user_id, contest_id, course_id, reason, created_by)
+values ('$id', 'judge', '$id', '', '', 'private-data', 'private-data');
 insert into feed_readers (tenant, name, position) values ('judge', 'private-data-$id', 0);
 insert into api_tokens (token_hash, name, tenant, role) values (sha256('$id'), 'private-data-$id', 'judge', 'client');
 update webhook_endpoints set deleted_at = clock_timestamp() where deleted_at is null;
@@ -51,6 +53,10 @@ insert into problem_files (id, tenant, sha256, bytes) values ('$id', 'judge', re
 insert into problem_file_chunks select id, 0, decode('$zip', 'hex') from problem_files where id = '$id';
 insert into problem_version_files
 select v.id, f.id from problem_versions v, problem_files f where v.problem_id = '$id' and f.sha256 = repeat('0', 64);
+insert into hand_ins (tenant, course_id, contest_id, problem_id, user_id, submission_id, graded_at, details)
+values ('judge', '', '', '$id', 'private-data', '$id', clock_timestamp(), '{
+    "platform": "moodle", "is_anonymous": false, "hand_in": {"student": "private-data", "user": "private-data", "number": 1}
+}');
 insert into verifications (id, version_id, is_checker_only, started_by, deadline_at, finished_at, plan)
 values ('$id', '$id', false, 'private-data', clock_timestamp(), clock_timestamp(), '{
     "lane": "rejudge", "time_rule": {"percent": 500, "resolution_ms": 1000}, "skipped": [],

@@ -17,8 +17,8 @@ use crate::harness::socket::session_of;
 async fn seed(database: &Client, tenant: &str, prefix: &str, count: usize, with_attempts: usize) {
     let sql = format!(
         "with made as (
-             insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
-             select ('{prefix}' || lpad(n::text, 26, '0'))::uuid, '{tenant}', n, sha256(''), 'u', 'p', 'default'
+             insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane)
+             select ('{prefix}' || lpad(n::text, 26, '0'))::uuid, '{tenant}', n, 'u', 'p', 'default'
              from generate_series(1, {count}) n returning id
          ), oldest as (
              select id, ('0bbbbb' || left(md5(id::text), 26))::uuid as other from made order by id limit {with_attempts}

@@ -1,8 +1,9 @@
-//! The rules behind `docs/reference/security.md` that its table of routes does not show: shared controls, tokens, sign-in, error texts.
+//! The rules behind `docs/reference/security.md` that the routes' permissions don't show: shared controls, tokens, sign-in, error texts.
 
 use actix::{Actor, Arbiter, Context, Supervised};
 use futures_util::future::join_all;
 use judge_relay_protocol::controller::answer::{Answer as ControllerAnswer, Response};
+use judge_relay_store::audit::Expected;
 use judge_relay_store::delivery::controller;
 use judge_relay_store::operator::tokens::{self, Manager, Settings, TokenChange, TokenRefusal, WhichToken};
 use judge_relay_supervision::{ActorHandle, PassLoop, Registry, supervise};
@@ -130,7 +131,7 @@ async fn the_store_itself_changes_no_token_of_another_tenant() {
     let by = Manager { name: "ann", tenant: Some("judge"), shared_controls: true, expires_at: None };
     for change in [
         TokenChange::Rotate(&[0; 32]),
-        TokenChange::Set(Settings::default()),
+        TokenChange::Set(Settings::default(), &Expected::default()),
         TokenChange::Revoke(WhichToken::Older),
         TokenChange::Revoke(WhichToken::Only),
     ] {

@@ -182,3 +182,16 @@ async fn a_token_is_only_taken_as_one_bearer_header() {
     let lower = format!("bearer {CLIENT}");
     assert_eq!(scene.send("GET", "/v1/submissions", "", &[("Authorization", &lower)], "").await.status, 200);
 }
+
+#[actix::test]
+async fn a_name_must_fit_in_a_path() {
+    let scene = api().await;
+    let body = |name: &str| json!({"name": name, "tenant": "judge", "role": "client"});
+    for name in [".", "..", "x:rotate"] {
+        assert_eq!(make(&scene, ADMIN, &body(name)).await.paths(), ["$.name"], "{name}");
+    }
+    for name in ["...", "x:rotated"] {
+        assert_eq!(make(&scene, ADMIN, &body(name)).await.status, 201, "{name}");
+        assert_eq!(delete(&scene, ADMIN, name).await.status, 204, "{name}");
+    }
+}

@@ -179,7 +179,73 @@ async fn only_operators_read_a_crashed_checker() {
 #[actix::test]
 async fn failures_are_explained() {
     let site = course_site("python").await;
-    run_cases(&site, &[&open_problems_explain_all_cases, &the_command_line_explains, &team_messages]).await;
+    run_cases(
+        &site,
+        &[
+            &open_problems_explain_all_cases,
+            &the_command_line_explains,
+            &team_messages,
+            &checker_messages,
+            &a_drivers_lines,
+        ],
+    )
+    .await;
+}
+
+async fn checker_messages(site: &TestApp<Processes>) {
+    let checker = "import sys\nsys.exit('expected ' + open(sys.argv[3]).read().strip())";
+    let cases = [("sample1.in", "1"), ("sample1.out", "hello"), ("secret1.in", "2"), ("secret1.out", SECRET)];
+    let zip = zip_of(&[&cases[..], &[("check.py", checker)]].concat());
+    let messages = async |id: &str, token| {
+        let cases = site.read(&format!("/v1/submissions/{id}"), token).await["cases"].take();
+        json!(
+            [0, 1].map(|at| (cases[at]["public"].clone(), cases[at]["extraMessage"].to_string().contains("expected")))
+        )
+    };
+    for is_open in [true, false] {
+        let options = json!({"checker": "check.py", "convention": "heng", "policy": "all", "open": is_open});
+        upload_zip(&site.database.pool, "default", "echo", &zip, serde_json::from_value(options).unwrap())
+            .await
+            .unwrap();
+        let id = judge_echo(site, "print(0)").await;
+        assert_eq!(messages(&id, "operator").await, json!([[true, true], [is_open, true]]));
+        assert_eq!(messages(&id, "client").await, json!([[true, true], [is_open, is_open]]));
+        for path in ["", "?report=full", "/results/1"].map(|end| format!("/v1/submissions/{id}{end}")) {
+            assert_eq!(site.visit(&path, "client").await.text.contains(SECRET), is_open, "{path}");
+        }
+        // This is what retention leaves after a cancelled rejudge.
+        let later = format!("update judge_requests set generation = 2 where submission_id = '{id}'");
+        site.database.client.batch_execute(&later).await.unwrap();
+        assert_eq!(messages(&id, "client").await, json!([[false, false], [false, false]]));
+    }
+}
+
+async fn a_drivers_lines(site: &TestApp<Processes>) {
+    let zip = zip_of(&[
+        ("sample1.in", "1"),
+        ("sample1.out", "1"),
+        ("include/python/main.py", "from lib import tests  # marzipan"),
+        ("include/python/lib/tests.py", "import solution\nprint(solution.one('marzipan'))"),
+    ]);
+    upload_zip(&site.database.pool, "default", "echo", &zip, serde_json::from_value(json!({})).unwrap()).await.unwrap();
+    let source = "def one(word): return 1 // 0";
+    let id = judge_echo(site, source).await;
+    let run = json!({"problem_id": "echo", "language": "python", "source": source});
+    let run = site.post("/v1/runs", "client", "traceback", &run).await.json()["id"].take();
+    let check = async |path: &str, token| {
+        let text = site.visit(path, token).await.text;
+        assert!(text.contains("return 1 // 0") && text.contains("ZeroDivisionError"), "{path}: {text}");
+        assert_eq!(text.contains("marzipan"), token == "operator", "{path}: {text}");
+    };
+    for token in ["client", "operator"] {
+        check(&format!("/v1/submissions/{id}"), token).await;
+        check(&format!("/v1/runs/{}?wait=60", run.as_str().unwrap()), token).await;
+    }
+    check(&format!("/v1/submissions/{id}/results/1"), "client").await;
+
+    let as_stored_earlier = format!("update results set report = report - 'own_files' where submission_id = '{id}'");
+    site.database.client.batch_execute(&as_stored_earlier).await.unwrap();
+    check(&format!("/v1/submissions/{id}"), "client").await;
 }
 
 async fn team_messages(site: &TestApp<Processes>) {

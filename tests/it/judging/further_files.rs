@@ -101,7 +101,7 @@ async fn the_commands_take_paths(site: &TestApp<Processes>) {
 #[actix::test]
 async fn heng_controller_never_gets_a_part() {
     let site = TestApp::builder().serve().await;
-    until(&site.database.client, "select features is not null from controller_state", "t").await;
+    until(&site.database.client, "select not is_judger from controller_state", "t").await;
     upload_echo(&site.database, json!({})).await;
     let body = program(json!({"lib/util.py": UTIL}));
     let id = submit(&site, "parked", &body).await;

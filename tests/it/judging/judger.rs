@@ -220,7 +220,7 @@ async fn a_replaced_judge_costs_no_attempt() {
         relay
             .rounds_until(&format!("select state, attempts_used from submissions where id = '{id}'"), "judged 1")
             .await;
-        relay.rounds_until("select features from controller_state", "{}").await;
+        relay.rounds_until("select is_judger from controller_state", "f").await;
     })
     .await;
 }

@@ -75,7 +75,9 @@ async fn a_token_is_made_replaced_and_revoked_and_the_record_says_who_did() {
     assert_eq!(run(&database, &["tokens", "make", "environment-admin", "--role", "admin"]).status.code(), Some(2));
     let (record, _) = json_of(&database, &["audit", "--json", "--actor", "command line of ann", "--action", "token"]);
     let actions: Vec<&Value> = record.as_array().unwrap().iter().map(|action| &action["action"]).collect();
-    assert_eq!(actions, ["token.revoke", "token.rotate", "token.revoke", "token.rotate", "token.create"]);
+    let all = ["token.revoke", "token.rotate", "token.revoke", "token.revoke", "token.rotate", "token.create"];
+    assert_eq!(actions, all);
+    assert!(record[3]["outcome"].as_str().unwrap().starts_with("two live tokens have this name"), "{record}");
 }
 
 #[tokio::test]

@@ -63,7 +63,7 @@ async fn real_programs_are_judged() {
 
 async fn the_judger_downloads_an_uploaded_problem_and_gives_real_verdicts(service: &TestApp<Processes>) {
     let database = &service.database.client;
-    until(database, "select 'icpc' = any(features) from controller_state", "t").await;
+    until(database, "select is_judger from controller_state", "t").await;
     let limits = ["--time-limit-ms", "200", "--time-factors", "python=50"];
     upload(service, "lines", &[&limits[..], &["--checker", "validator.py", "--convention", "icpc"]].concat());
 

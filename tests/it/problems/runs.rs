@@ -174,7 +174,7 @@ async fn bad_runs_are_refused(site: &TestApp<Processes>) {
 #[actix::test]
 async fn heng_controller_refuses_runs() {
     let service = TestApp::builder().log("info").serve().await;
-    until(&service.database.client, "select features from controller_state", "{}").await;
+    until(&service.database.client, "select is_judger from controller_state", "f").await;
     let body = python("", json!({})).to_string();
     let answer = service.send("POST", "/v1/runs", ADMIN_TOKEN, &[], &body).await;
     assert!(answer.status == 409 && answer.text.contains("heng-controller"), "{answer:?}");

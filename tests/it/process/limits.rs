@@ -112,8 +112,8 @@ async fn waits_and_bodies_at_their_limits_stay_below_the_sum_of_the_formula() {
         service.fake().with_journal(|journal| journal.jobs().map(|job| job.finish_url.clone()).collect());
     rows(&database, "update lanes set paused = true").await;
 
-    let parked = "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state)
-                  select gen_random_uuid(), 'w' || n % 2, n, sha256(''), 'u', 'p', 'default', 'parked' from generate_series(1, 2000) n
+    let parked = "insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane, state)
+                  select gen_random_uuid(), 'w' || n % 2, n, 'u', 'p', 'default', 'parked' from generate_series(1, 2000) n
                   returning '/v1/submissions/' || id || '?wait=60&tenant=' || tenant";
     let without_waits = service.peak_memory_mib();
     let mut waits = Vec::new();

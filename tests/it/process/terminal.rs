@@ -99,6 +99,21 @@ fn a_terminal_wraps_several_columns() {
     assert!(on_terminal(41, &layout, &[]).starts_with("a: one"));
 }
 
+#[test]
+fn an_emoji_is_measured_as_a_whole() {
+    let name = "❤\u{fe0f}ann";
+    assert_eq!(within(80, &["a", "b"], &[vec![name.to_owned(), "1".to_owned()]]), format!("a      b\n{name}  1"));
+}
+
+#[test]
+fn only_a_list_of_names_and_values_splits_a_long_word() {
+    let long = "x".repeat(77);
+    let split = format!("a     b\nname  {}\n      xxx", &long[..74]);
+    assert_eq!(within(80, &["a", "b"], &[vec!["name".to_owned(), long.clone()]]), split);
+    let row = vec![long.clone(), "1".to_owned(), "2".to_owned()];
+    assert_eq!(within(80, &["a", "b", "c"], &[row]), format!("a: {long}\n  b: 1  c: 2"));
+}
+
 #[tokio::test]
 async fn a_wait_first_names_what_it_waits_for() {
     let database = TestDatabase::fresh().await;

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use actix::Actor;
 use judge_relay::actors::Engine;
-use judge_relay::actors::delivery::outbox_poller::OutboxPoller;
-use judge_relay::actors::delivery::stream_publisher::StreamPublisher;
+use judge_relay::actors::delivery::outbox_poller::{self, OutboxPoller};
+use judge_relay::actors::delivery::stream_publisher::{self, StreamPublisher};
 use judge_relay::actors::events::{event_log_writer, own_event_forwarder, own_event_publisher};
 use judge_relay::actors::recovery::reconciler;
 use judge_relay::actors::upkeep::event_trimmer;
@@ -93,8 +93,8 @@ impl Site {
 
     /// Runs a new OutboxPoller once, and returns how many job rows and events still wait.
     async fn poll(&self) -> String {
-        let publisher = StreamPublisher::new(Arc::clone(&self.engine)).start();
-        OutboxPoller::new(Arc::clone(&self.engine), publisher).publish_due().await.unwrap();
+        let publisher = StreamPublisher::new(Arc::new(stream_publisher::Resources::of(&self.engine))).start();
+        OutboxPoller::new(outbox_poller::Resources::of(&self.engine), publisher).publish_due().await.unwrap();
         let waiting = "select format('%s jobs, %s events', count(*) filter (where destination <> 'events'),
                                      count(*) filter (where destination = 'events'))
                        from outbox_events where published_at is null and superseded_at is null";

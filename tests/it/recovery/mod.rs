@@ -62,7 +62,7 @@ async fn publish_events(database: &TestDatabase, engine: &Engine) -> usize {
     database.execute("update outbox_events set available_at = clock_timestamp() where published_at is null").await;
     let rows = outbox::claim_events(&engine.pool, engine.instance, PATIENCE, 500).await.unwrap();
     let batch = PublishBatch { rows, claimed_at: tokio::time::Instant::now(), lease: PATIENCE };
-    stream_publisher::publish(engine, batch).await.published
+    stream_publisher::publish(&stream_publisher::Resources::of(engine), batch).await.published
 }
 
 /// Runs a command with these variables; returns its output and whether it succeeded.

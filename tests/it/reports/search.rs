@@ -172,8 +172,8 @@ async fn submissions_of_an_earlier_version_are_found_by_rare_and_by_frequent_ter
     database.execute(include_str!("../../../migrations/2026-12-25-160100_search/down.sql")).await;
     let earlier = r#"
         delete from __diesel_schema_migrations where version in ('20261225160100', '20261225160200');
-        insert into submissions (id, tenant, idempotency_key, body_hash, external_id, user_id, problem_id, course_id, lane)
-        select lpad(n::text, 32, '0')::uuid, 'tenant', n, sha256(''), case when n % 50 = 0 then 'y' else 'x' end || n,
+        insert into submissions (id, tenant, idempotency_key, external_id, user_id, problem_id, course_id, lane)
+        select lpad(n::text, 32, '0')::uuid, 'tenant', n, case when n % 50 = 0 then 'y' else 'x' end || n,
                'u' || n % 31, 'p', n % 97, 'default'
         from generate_series(1, 21000) n;
         insert into judge_requests (submission_id, generation, body)
@@ -216,8 +216,8 @@ async fn counts_of_time_ranges_and_contests_equal_their_lists() {
     let database = TestDatabase::fresh().await;
     let hourly = "
         set timezone = 'Asia/Shanghai';
-        insert into submissions (id, tenant, idempotency_key, body_hash, external_id, user_id, problem_id, contest_id, lane, created_at)
-        select rpad(lpad(to_hex(seconds * 1000), 12, '0'), 32, '0')::uuid, 'tenant', n, sha256(''), n, 'u', 'p', nullif(n % 3, 0),
+        insert into submissions (id, tenant, idempotency_key, external_id, user_id, problem_id, contest_id, lane, created_at)
+        select rpad(lpad(to_hex(seconds * 1000), 12, '0'), 32, '0')::uuid, 'tenant', n, n, 'u', 'p', nullif(n % 3, 0),
                'default', to_timestamp(seconds)
         from generate_series(0, 119) n, cast(20000 * 86400 + n * 3600 as bigint) as seconds";
     database.execute(hourly).await;

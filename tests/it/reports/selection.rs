@@ -77,8 +77,8 @@ async fn a_rare_condition_costs_no_scan_over_everything_and_says_so() {
     // Newer than that one, all of one state.
     database
         .execute(&format!(
-            "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state)
-             select ('ffffffff' || substr(md5(n::text), 9))::uuid, '{TENANT}', n, decode(repeat('00', 32), 'hex'), 'u', 'p', 'default',
+            "insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane, state)
+             select ('ffffffff' || substr(md5(n::text), 9))::uuid, '{TENANT}', n, 'u', 'p', 'default',
                     'cancelled'
              from generate_series(1, {SCANNED_MAX}) n;
              analyze submissions"

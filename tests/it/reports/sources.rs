@@ -49,7 +49,7 @@ fn in_course(user: &str, source: &str) -> NewSubmission {
     submission
 }
 
-fn session(database: &TestDatabase) -> Session<'_> {
+pub(super) fn session(database: &TestDatabase) -> Session<'_> {
     Session { pool: &database.pool, tenant: TENANT, by: "ann", store_limit: Duration::MAX }
 }
 
@@ -57,7 +57,7 @@ async fn begin(session: Session<'_>, extent: Extent) -> Outcome<Export> {
     Export::begin(session, &ResultFilter { course_id: Some("cs1".to_owned()), ..Default::default() }, extent).await
 }
 
-async fn export(session: Session<'_>, extent: Extent) -> BTreeMap<String, String> {
+pub(super) async fn export(session: Session<'_>, extent: Extent) -> BTreeMap<String, String> {
     let (mut file, _) = begin(session, extent).await.unwrap().into_file(session).await.unwrap();
     let mut zip = Vec::new();
     file.read_to_end(&mut zip).unwrap();
@@ -67,8 +67,8 @@ async fn export(session: Session<'_>, extent: Extent) -> BTreeMap<String, String
 /// Adds cancelled submissions without a source.
 async fn add_many(database: &TestDatabase, count: usize) {
     let sql = format!(
-        "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, course_id, lane, state)
-         select lpad(n::text, 32, '0')::uuid, '{TENANT}', n, sha256(''), 'ann', 'p', 'cs1', 'default', 'cancelled'
+        "insert into submissions (id, tenant, idempotency_key, user_id, problem_id, course_id, lane, state)
+         select lpad(n::text, 32, '0')::uuid, '{TENANT}', n, 'ann', 'p', 'cs1', 'default', 'cancelled'
          from (select count(*) as stored from submissions) s, generate_series(stored + 1, stored + {count}) n"
     );
     database.execute(&sql).await;
@@ -102,19 +102,27 @@ async fn the_counted_submission_is_exported_or_all() {
 }
 
 #[tokio::test]
-async fn the_later_of_hand_in_and_result_is_exported() {
-    /// Where it came from, its score, and whether it is the one to export.
+async fn a_class_that_an_earlier_release_graded_exports_the_graded_files() {
+    /// Where it came from, its score, and whether it is the one to export. A hand-in begins a grading, which may go on
+    /// with more tries. Releases before 0.12.0 didn't record which of them was graded.
     type Submission = (&'static str, u8, bool);
-    let users: [(&str, &[Submission]); 7] = [
+    let users: [(&str, &[Submission]); 9] = [
         ("earliest best", &[("site", 3, false), ("site", 5, true), ("site", 5, false), ("site", 0, false)]),
         ("no points", &[("site", 0, false), ("site", 0, true)]),
         ("worse final", &[("hand-in", 5, false), ("hand-in", 3, true)]),
+        ("worse try", &[("hand-in", 5, false), ("hand-in", 3, true), ("try", 0, false)]),
+        ("back to the draft", &[("graded last", 3, true), ("hand-in", 5, false)]),
         ("excluded final", &[("hand-in", 5, false), ("hand-in", 5, true), ("excluded", 5, false)]),
         ("practice first", &[("site", 5, false), ("hand-in", 5, true), ("site", 0, false)]),
         ("improved later", &[("hand-in", 3, false), ("site", 5, true)]),
         ("similar key", &[("site", 5, true), ("folder-1", 5, false)]),
     ];
     let database = TestDatabase::fresh().await;
+    database.execute(include_str!("../../../migrations/2027-01-05-215618_earlier_gradings/down.sql")).await;
+    let begin_grading = format!(
+        "insert into operator_actions (id, actor, action, target, outcome, details)
+         values (gen_random_uuid(), 'ann', 'problem.grade', 'problem', 'done', jsonb_build_object('tenant', '{TENANT}'))"
+    );
     for (user, submissions) in users {
         for (origin, score, is_exported) in submissions {
             let mut new = in_course(user, &is_exported.to_string());
@@ -123,12 +131,22 @@ async fn the_later_of_hand_in_and_result_is_exported() {
                 "folder-1" => origin.to_string(),
                 _ => format!("folder-{}", Uuid::new_v5(&new.id.0, b"")),
             };
+            if *origin == "hand-in" {
+                database.execute(&begin_grading).await;
+            }
             let id = database.judged(new, "WrongAnswer").await.submission;
             let excluded_at = if *origin == "excluded" { "now()" } else { "null" };
             let change = format!("score = {score}, max_score = 9, excluded_at = {excluded_at}");
             database.execute(&format!("update submissions set {change} where id = '{id}'")).await;
+            if *origin == "graded last" {
+                database.execute(&format!("insert into graded_submissions values ('{id}', '2100-01-01')")).await;
+            }
         }
     }
+    database.execute(include_str!("../../../migrations/2027-01-05-215618_earlier_gradings/up.sql")).await;
+    let ours = "select score ->> 'points' from hand_ins, jsonb_array_elements(earlier_scores) score
+                where user_id = 'worse final' and score ->> 'points' is not null order by 1";
+    assert_eq!(database.rows(ours).await, ["3", "5"]);
     // Once anything has expired, the records of scores are read too.
     for removed in [0, 1] {
         database.execute(&format!("update sweeps set removed = {removed} where kind = 'verdicts'")).await;

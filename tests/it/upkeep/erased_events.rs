@@ -33,7 +33,7 @@ async fn claim(relay: &TestApp<ByHand>) -> Vec<Leased> {
 
 async fn append(relay: &TestApp<ByHand>, rows: Vec<Leased>) -> usize {
     let batch = PublishBatch { rows, claimed_at: tokio::time::Instant::now(), lease: PATIENCE };
-    stream_publisher::publish(relay.engine(), batch).await.published
+    stream_publisher::publish(&stream_publisher::Resources::of(relay.engine()), batch).await.published
 }
 
 async fn publish_events(relay: &TestApp<ByHand>) {

@@ -1,10 +1,11 @@
 //! An erasure deletes all of one user, and nothing of the others. `http::rights` tests who may start one.
 
-use judge_relay_judging::job::Features;
+use judge_relay_protocol::controller::judge::JudgeKind;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_store::delivery::submissions::{self, Mode, NewSubmission};
 use judge_relay_store::delivery::{controller, counters};
 use judge_relay_store::operator::cancel;
+use judge_relay_store::operator::rejudge_batches;
 use judge_relay_store::recovery::reconciliation;
 use judge_relay_store::reports::search::index;
 use judge_relay_store::upkeep::erasure::{self, Step, UserInScope};
@@ -93,8 +94,8 @@ async fn tables_with_mark(database: &TestDatabase) -> Vec<String> {
 
 /// Adds the shadow that a comparison makes of each submission.
 const COMPARE: &str = "
-    insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state)
-    select gen_random_uuid(), '~shadow:' || tenant, gen_random_uuid() || ':' || id, body_hash, user_id, problem_id, lane,
+    insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane, state)
+    select gen_random_uuid(), '~shadow:' || tenant, gen_random_uuid() || ':' || id, user_id, problem_id, lane,
         'cancelled'
     from submissions where tenant = 'tenant'";
 
@@ -105,11 +106,11 @@ async fn no_table_is_forgotten() {
     const ERASED: &str = "
         accepted_submissions.submission_id accepted_submissions.user_id counted_scores.submission_id
         counted_scores.user_id counter_moves.user_ids crash_suspects.submission_id dead_letters.submission_id
-        expired_submission_times.submission_id first_accepts.user_id graded_submissions.submission_id
-        imported_submissions.submission_id
+        expired_submission_times.submission_id first_accepts.user_id hand_ins.submission_id hand_ins.user_id
+        chosen_submissions.submission_id chosen_submissions.user_id imported_submissions.submission_id
         judge_attempts.submission_id judge_requests.submission_id rejudge_keys.submission_id results.submission_id
         scope_user_stats.user_id submission_changes.submission_ids submission_search.submission_id
-        submission_search.user_id submissions.user_id user_stats.user_id";
+        submission_search.user_id submissions.user_id user_stats.user_id disqualifications.user_id";
     const WITHOUT_USER: &str = "
         erased_submissions.submission_id event_log_held.submission_id event_replay_items.submission_id
         missing_submissions.submission_id rejudge_items.submission_id";
@@ -142,14 +143,17 @@ async fn no_table_keeps_the_user() {
     submissions::submit(&database.pool, TENANT, &[of_user(MARK, "cs2"), shadow]).await.unwrap();
     let other_records = format!(
         "insert into archive_switch default values;
-         insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
-         values (gen_random_uuid(), '~shadow:~shadow:{TENANT}', 'run', sha256(''), '{MARK}', '(run)', 'run');
+         insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane)
+         values (gen_random_uuid(), '~shadow:~shadow:{TENANT}', 'run', '{MARK}', '(run)', 'run');
          insert into imported_submissions (tenant, external_id, submission_id, identity_hash, result_hash)
          select tenant, '{MARK}' || submission_id, submission_id, 0, 0 from accepted_submissions;
          insert into counted_scores
          select tenant, problem_id, user_id, submission_id, submitted_at, contest_id, course_id, 1, 1
          from accepted_submissions where course_id = 'old';
-         insert into graded_submissions values ('{judged}', now());
+         insert into chosen_submissions
+         values ('{TENANT}', 'cs1', '', 'problem', '{MARK}', '{judged}', now(), now(), false);
+         insert into hand_ins values ('{TENANT}', 'cs1', '', 'problem', '{MARK}', null, now());
+         insert into disqualifications values (gen_random_uuid(), '{TENANT}', '{MARK}', '', 'cs1', null, 'ann');
          insert into rejudge_keys (tenant, idempotency_key, submission_id, body_hash)
          values ('{TENANT}', '{MARK}', '{judged}', '');
          insert into outbox_repairs (id, event_id, repaired_by, payload_before, payload_after)
@@ -206,6 +210,9 @@ async fn a_namesake_in_another_course_stays() {
     let scopes: Vec<_> = preview.scopes.iter().map(|scope| (&*scope.id, scope.submissions, scope.expired)).collect();
     assert_eq!(scopes, [("exam", 1, 0), ("cs1", 1, 1), ("cs2", 1, 0)]);
     assert_eq!((preview.submissions, preview.expired, preview.shadows_and_runs), (2, 1, 2));
+    let elsewhere = erasure::elsewhere(&database.pool, UserInScope { course_id: Some("cs1"), ..USER }).await.unwrap();
+    let scopes: Vec<_> = elsewhere.scopes.iter().map(|scope| (&*scope.id, scope.submissions)).collect();
+    assert_eq!((elsewhere.submissions, scopes), (1, vec![("cs2", 1)]), "the exam goes with its course");
 
     erase(&database, UserInScope { course_id: Some("cs1"), ..USER }).await;
     let originals =
@@ -253,9 +260,9 @@ async fn each_duty_of_the_replicas_is_awaited() {
 
 #[tokio::test]
 async fn the_judges_retry_is_awaited() {
-    for (features, too_short, enough) in [(Features::all(), 15, 21), (Features::default(), 70, 81)] {
+    for (judge, too_short, enough) in [(JudgeKind::Judger, 15, 21), (JudgeKind::Heng, 70, 81)] {
         let database = TestDatabase::fresh().await;
-        controller::store_features(&database.pool, &features).await.unwrap();
+        controller::store_judge(&database.pool, judge).await.unwrap();
         database.judged(of_user(MARK, "cs1"), "Accepted").await;
         advance(&database, USER).await;
         replicas_work(&database).await;
@@ -378,7 +385,11 @@ async fn a_comparison_does_not_wait_for_the_user() {
          select b.id, s.id, 'judged', 1, gen_random_uuid(), 'accepted' from rejudge_batches b, submissions s"
     );
     database.execute(&compared).await;
+    database.execute("update rejudge_batches set state = 'compared', finished_at = now()").await;
+    let listed = async || rejudge_batches::list(&database.pool, TENANT, None, 1).await.unwrap()[0].items;
+    assert_eq!(listed().await.judged, 2);
 
     erase(&database, USER).await;
     assert_eq!(database.rows("select state from rejudge_items order by 1").await, ["cancelled", "judged"]);
+    assert_eq!(listed().await.judged, 1);
 }

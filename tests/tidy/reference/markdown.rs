@@ -1,4 +1,4 @@
-//! Markdown from the texts of `--help` and the OpenAPI document.
+//! Markdown from plain texts, such as those of `--help` and the OpenAPI document.
 
 /// One line, in which only backticks are markup.
 pub fn escaped(text: &str) -> String {
@@ -12,6 +12,13 @@ pub fn escaped(text: &str) -> String {
         line.push(character);
     }
     line
+}
+
+/// The text, starting with a capital letter.
+pub fn capitalized(text: &str) -> String {
+    let mut characters = text.chars();
+    let first = characters.next().map(|first| first.to_ascii_uppercase());
+    first.into_iter().chain(characters).collect()
 }
 
 /// The texts that are not empty, each ending with a full stop.

@@ -1,7 +1,14 @@
-//! Generates the manual's reference of commands, variables, routes and JSON, and the OpenAPI document.
+//! Generates the manual's reference pages and the OpenAPI document.
 
+mod actors;
 mod commands;
+mod database;
+mod language_keys;
 mod markdown;
+mod metrics;
+mod notices;
+#[path = "../../it/http/other_routes.rs"]
+mod other_routes;
 mod routes;
 mod schemas;
 mod variables;
@@ -53,4 +60,29 @@ fn the_api_is_current() {
     assert_current("docs/reference/openapi.json", &format!("{document:#}\n"), UPDATE);
     assert_current("docs/reference/routes.md", &page(routes::blocks(&document)), UPDATE);
     assert_current("docs/reference/json.md", &page(schemas::blocks(&document)), UPDATE);
+}
+
+#[test]
+fn language_keys_are_current() {
+    assert_current("docs/reference/language-keys.md", &page(language_keys::blocks()), UPDATE);
+}
+
+#[test]
+fn metrics_are_current() {
+    assert_current("docs/reference/metrics.md", &page(metrics::blocks()), UPDATE);
+}
+
+#[test]
+fn notices_are_current() {
+    assert_current("docs/reference/notices.md", &page(notices::blocks()), UPDATE);
+}
+
+#[test]
+fn the_other_actors_are_current() {
+    assert_current("docs/internals/other-actors.md", &page(actors::blocks()), UPDATE);
+}
+
+#[test]
+fn views_and_triggers_are_current() {
+    assert_current("docs/internals/views-and-triggers.md", &page(database::blocks()), UPDATE);
 }

@@ -4,6 +4,7 @@ use judge_relay_api::{Endpoint, Permission};
 use serde_json::Value;
 
 use super::markdown::{escaped, sentences, table};
+use super::other_routes::OTHER_ROUTES;
 use super::schemas::{meaning_of, type_of};
 use super::{fields, items, string};
 
@@ -22,6 +23,11 @@ get a 401. If you use `JUDGE_RELAY_ADMIN_TOKEN`, you can add `?tenant=` to selec
 
 Errors are returned as [ProblemDetails](json.md#problemdetails) objects. In addition to the statuses listed below, you'll
 get a 408 if the request body arrives too slowly, and a 415 if it's compressed or has the wrong content type.";
+
+const OTHERS: &str = "\
+The API's routes are also served under `/dashboard/api`, with the same [permissions](security.md#roles). This table
+covers the dashboard's pages and the routes that don't take a token. A *ticket* is a signed URL that expires. Through a
+proxy, `/metrics` [needs a token](../operating/monitoring.md).";
 
 pub fn blocks(document: &Value) -> Vec<String> {
     let endpoints = judge_relay_api::endpoints();
@@ -42,7 +48,16 @@ pub fn blocks(document: &Value) -> Vec<String> {
     }
     let sections = blocks.iter().filter(|block| block.starts_with("### ")).count();
     assert_eq!(sections, operations.len(), "a route has a tag that the document does not declare");
+    blocks.extend(["## Other routes".to_owned(), OTHERS.to_owned(), other_routes()]);
     blocks
+}
+
+fn other_routes() -> String {
+    let mut rows = Vec::new();
+    for (needs, names) in OTHER_ROUTES {
+        rows.extend(names.iter().map(|name| [format!("`{name}`"), (*needs).to_owned()]));
+    }
+    table(["Route", "Requires"], rows)
 }
 
 fn section(name: &str, operation: &Value, permission: Option<Permission>) -> Vec<String> {

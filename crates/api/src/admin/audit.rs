@@ -42,7 +42,7 @@ impl AuditQuery {
     /// The filter for the page after this cursor.
     pub fn filter(self, after: Option<Uuid>) -> AuditFilter {
         let AuditQuery { actor, action, target, search, from, to } = self;
-        AuditFilter { actor, action, target, search, from, to, also_actions: Vec::new(), before: after }
+        AuditFilter { actor, action, target, search, from, to, before: after, ..AuditFilter::default() }
     }
 }
 

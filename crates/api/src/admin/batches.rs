@@ -3,6 +3,7 @@
 use actix_web::{HttpResponse, web};
 use chrono::{DateTime, Utc};
 use judge_relay_operations::common::creation::Created;
+use judge_relay_operations::operator::actor_jobs::ActorJob;
 use judge_relay_operations::operator::rejudge_batches::{self as batches, CreateBatch};
 use judge_relay_protocol::states::BatchState;
 use judge_relay_store::OrUnknown;
@@ -11,6 +12,7 @@ use judge_relay_store::operator::rejudge_batches::arrivals::Arrivals;
 use judge_relay_store::operator::rejudge_batches::blocked::BlockedRejudges;
 use judge_relay_store::operator::rejudge_batches::differences::ScoreChanges;
 use judge_relay_store::operator::rejudge_batches::replacements::Replacements;
+use judge_relay_store::operator::rejudge_batches::stale::StaleProblem;
 use judge_relay_store::operator::rejudge_batches::{BatchRow, Control};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -64,7 +66,8 @@ pub struct BatchAnswer {
     pub updated_at: DateTime<Utc>,
     /// When its last item finished.
     pub finished_at: Option<DateTime<Utc>>,
-    /// The verdicts that the batch changed. Not included in lists.
+    /// The verdicts that the batch changed, without those that were left out when it was applied. Not included in
+    /// lists.
     pub changes: Vec<ChangeAnswer>,
     /// The verdicts that stayed the same. Not included in lists.
     pub unchanged: Vec<ChangeAnswer>,
@@ -76,11 +79,19 @@ pub struct BatchAnswer {
     pub failures: Vec<FailureAnswer>,
     /// The first 100 submissions that the batch skipped as `overtaken`. Not included in lists.
     pub overtaken: Vec<Uuid>,
-    /// For a comparison that's ready to apply or has been applied, the submissions that arrived in the meantime. Null
+    /// For a comparison that's ready to apply or has been applied, the submissions that arrived in the meantime,
+    /// whatever their verdict and state. Those that use the current version of an uploaded problem are left out. Null
     /// in lists.
     pub arrived: Option<Arrivals>,
+    /// The submissions that still use a version that was replaced before the batch was created, because they were
+    /// committed or judged too late to be selected. Null in lists, until the selection is complete, and for a
+    /// cancelled batch.
+    pub missed: Option<Arrivals>,
     /// The rejudges that are blocked by a failing language or file. They count toward `open_max`. Null in lists.
     pub blocked: Option<Vec<BlockedRejudges>>,
+    /// For a comparison that hasn't been applied, the problems that have a newer version than the one that it used.
+    /// You can't apply the verdicts for these problems. Null in lists.
+    pub stale: Option<Vec<StaleProblem>>,
 }
 
 /// The number of a batch's items in each state.
@@ -168,7 +179,9 @@ impl From<BatchRow> for BatchAnswer {
             failures: row.failures.into_iter().map(failure).collect(),
             overtaken: row.overtaken,
             arrived: row.arrived,
+            missed: row.missed,
             blocked: row.blocked,
+            stale: row.stale,
         }
     }
 }
@@ -206,9 +219,15 @@ pub async fn make(call: Call<Operate>, body: web::Payload) -> Reply {
         Created::DryRun(preview) => HttpResponse::Ok().json(PreviewAnswer::from(preview)),
         Created::Stored { row, is_new } => {
             (call.api.wake)();
+            wake_runner(&call);
             created(format!("/v1/admin/rejudge-batches/{}", row.id), is_new).json(BatchAnswer::from(row))
         }
     })
+}
+
+/// Saves a batch that was just created or changed the wait for RejudgeRunner's next poll.
+pub(super) fn wake_runner(call: &Call<Operate>) {
+    call.api.registry.wake(&ActorJob::RejudgeRunner.actor());
 }
 
 /// Lists the tenant's batches, newest first.
@@ -252,6 +271,7 @@ macro_rules! controls {
         )]
         pub async fn $name(call: Call<Operate>, id: web::Path<String>) -> Reply {
             let row = batches::control(call.session(), id_in(&id, "batch")?, $control).await?;
+            wake_runner(&call);
             Ok(HttpResponse::Ok().json(BatchAnswer::from(row)))
         }
     )+};

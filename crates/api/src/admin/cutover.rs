@@ -28,7 +28,10 @@ pub async fn read(call: Call<ReadStatus>) -> Reply {
 #[utoipa::path(
     patch, path = "/v1/admin/cutover", tag = "cutover",
     request_body(content = SetCutover),
-    responses((status = 200, description = "The updated rule", body = CutoverRule)),
+    responses(
+        (status = 200, description = "The updated rule", body = CutoverRule),
+        (status = 409, description = "A field doesn't have its `expected` value"),
+    ),
 )]
 pub async fn update(call: Call<Operate>, body: web::Payload) -> Reply {
     let input = call.command(body).await?;

@@ -6,6 +6,7 @@ use judge_relay_operations::operator::dead_letters::{
 };
 use serde::Serialize;
 use utoipa::ToSchema;
+use uuid::Uuid;
 
 use super::dead_letter_reads::whose;
 use crate::call::{Call, Operate, Reply};
@@ -22,6 +23,10 @@ pub struct DeadLettersAnswer {
     pub redriven: usize,
     /// The number of dead letters with this cause that are left for another request.
     pub left: i64,
+    /// Only for a dry run by cause. To leave out dead letters that are written in the meantime, send this value as
+    /// `before`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub before: Option<Uuid>,
     /// The outcome for each dead letter.
     pub items: Vec<DeadLetterAnswer>,
 }
@@ -36,8 +41,8 @@ pub async fn redrive_dead_letters(call: Call<Operate>, body: web::Payload) -> Re
     let input = call.command(body).await?;
     let page = dead_letters::redrive(call.session(), input).await?;
     (call.api.wake)();
-    let (left, DeadLetterPage { dry_run, matched, done, items }) = (page.left(), page);
-    Ok(HttpResponse::Ok().json(DeadLettersAnswer { dry_run, matched, redriven: done, left, items }))
+    let (left, DeadLetterPage { dry_run, matched, done, items, before }) = (page.left(), page);
+    Ok(HttpResponse::Ok().json(DeadLettersAnswer { dry_run, matched, redriven: done, left, before, items }))
 }
 
 /// The outcome for the dead letters.
@@ -52,6 +57,10 @@ pub struct DismissAnswer {
     pub dismissed: usize,
     /// The number of dead letters with this cause that are left for another request.
     pub left: i64,
+    /// Only for a dry run by cause. To leave out dead letters that are written in the meantime, send this value as
+    /// `before`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub before: Option<Uuid>,
     /// The outcome for each dead letter: `dismissed` (`found` in a dry run), `refused` or `not_found`.
     pub items: Vec<DeadLetterAnswer>,
 }
@@ -66,6 +75,6 @@ pub struct DismissAnswer {
 pub async fn dismiss(call: Call<Operate>, body: web::Payload) -> Reply {
     let input = call.command(body).await?;
     let page = dead_letters::dismiss(call.session(), whose(&call.caller), input).await?;
-    let (left, DeadLetterPage { dry_run, matched, done, items }) = (page.left(), page);
-    Ok(HttpResponse::Ok().json(DismissAnswer { dry_run, matched, dismissed: done, left, items }))
+    let (left, DeadLetterPage { dry_run, matched, done, items, before }) = (page.left(), page);
+    Ok(HttpResponse::Ok().json(DismissAnswer { dry_run, matched, dismissed: done, left, before, items }))
 }

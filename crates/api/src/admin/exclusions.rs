@@ -25,8 +25,8 @@ pub struct ExclusionAnswer {
     pub status_url: String,
 }
 
-/// Excludes a judged submission, so that it no longer affects the counters or who was first to solve the problem. Its
-/// verdict and history are kept.
+/// Excludes a submission in any state, so that it doesn't affect the counters or who was first to solve the problem.
+/// Its verdict and history are kept.
 #[utoipa::path(
     post, path = "/v1/admin/submissions/{id}:exclude", tag = "operators",
     params(("id" = Uuid, Path, description = "The submission's ID")),
@@ -34,14 +34,14 @@ pub struct ExclusionAnswer {
     responses(
         (status = 200, description = "The submission is now excluded", body = ExclusionAnswer),
         (status = 404, description = "The submission doesn't exist in this tenant"),
-        (status = 409, description = "The submission isn't judged, or it's already excluded"),
+        (status = 409, description = "The submission is already excluded"),
     ),
 )]
 pub async fn exclude_submission(call: Call<Operate>, id: web::Path<String>, body: web::Payload) -> Reply {
     one(&call, &id, body, ExclusionChange::Exclude).await
 }
 
-/// Excludes the judged submissions in a selection, 500 at a time, newest first.
+/// Excludes the submissions in a selection, 500 at a time, newest first.
 #[utoipa::path(
     post, path = "/v1/admin/submissions:exclude", tag = "operators",
     request_body(content = SetManyExcluded),
@@ -59,7 +59,7 @@ pub async fn exclude_submissions(call: Call<Operate>, body: web::Payload) -> Rep
     responses(
         (status = 200, description = "The submission is now included", body = ExclusionAnswer),
         (status = 404, description = "The submission doesn't exist in this tenant"),
-        (status = 409, description = "The submission isn't excluded, or it's being rejudged"),
+        (status = 409, description = "The submission isn't excluded, or its user is disqualified"),
     ),
 )]
 pub async fn include_submission(call: Call<Operate>, id: web::Path<String>, body: web::Payload) -> Reply {

@@ -62,11 +62,12 @@ verbs! {
     responses(
         (status = 200, description = "The updated lane", body = LaneReport),
         (status = 404, description = "The lane doesn't exist"),
+        (status = 409, description = "The reserve is too high, or a field doesn't have its `expected` value"),
     ),
 )]
 pub async fn set(call: Call<SharedControls>, name: web::Path<String>, body: web::Payload) -> Reply {
     let input = call.command(body).await?;
-    changed(&call.api, &name, lanes::set(call.session(), &name, input).await?)
+    changed(&call.api, &name, lanes::set(call.session(), call.api.in_flight_cap, &name, input).await?)
 }
 
 fn changed(api: &Api, name: &str, lanes: Vec<LaneReport>) -> Reply {

@@ -8,6 +8,7 @@ pub mod cutover;
 pub(super) mod data_losses;
 pub(super) mod dead_letter_actions;
 pub mod dead_letter_reads;
+pub(super) mod disqualifications;
 pub(super) mod erasure;
 pub(super) mod exclusions;
 pub(super) mod gradings;

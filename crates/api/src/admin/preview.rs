@@ -4,7 +4,8 @@ use judge_relay_operations::InvalidField;
 use judge_relay_operations::operator::rejudge::below_patch;
 use judge_relay_operations::operator::rejudge_batches::BatchPreview;
 use judge_relay_operations::reports::submissions::SubmissionSummary;
-use judge_relay_store::reports::selection::{Group, Preview};
+use judge_relay_operations::reports::submissions::selection::as_body;
+use judge_relay_store::reports::selection::{Group, Preview, Selection};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -25,6 +26,12 @@ pub struct PreviewAnswer {
     pub cannot_be_rejudged: Option<i64>,
     /// A few of the newest matching submissions.
     pub examples: Vec<SubmissionSummary>,
+    /// Your selection, narrowed to this preview. To leave out submissions that arrive in the meantime, send it in place
+    /// of your own. It lists their `ids`, or it has a `to` time if there are too many or if the command is a rejudge.
+    /// It's omitted for a comparison.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Selection>)]
+    pub selection: Option<serde_json::Value>,
     /// Only applies to a rejudge batch with a verdict filter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub queued: Option<QueuedAnswer>,
@@ -74,6 +81,7 @@ impl From<BatchPreview> for PreviewAnswer {
             by: found.by,
             cannot_be_rejudged: found.without_request,
             examples: found.examples.into_iter().map(SubmissionSummary::from).collect(),
+            selection: found.narrowed.as_deref().map(as_body),
             queued: queued.map(|queued| QueuedAnswer {
                 count: queued.total.count,
                 is_exact: queued.total.is_exact,

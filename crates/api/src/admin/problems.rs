@@ -88,10 +88,12 @@ query! {
         ignore_interactor_file = boolean(),
         open = boolean(),
         include_in_runs = boolean(),
+        encoding = typed("must be an encoding such as gbk, shift_jis or windows-1252"),
         policy = typed("must be all or fuse"),
         comparison = typed("must be heng, icpc or cms"),
         convention = typed("must be heng, icpc, testlib or cms"),
         layout = typed("must be pairs, icpc, polygon, hydro, cms or ioi"),
+        score_mode = typed("must be max or max_subtask"),
         checker_points = typed("must be fraction, percent, points, pc_only, hydro, icpc or icpc_legacy"),
     }
 }

@@ -122,12 +122,14 @@ pub async fn cancel_items(call: Call<Operate>, id: web::Path<String>, body: web:
         (status = 200, description = "The verdicts are being applied", body = BatchAnswer),
         (status = 404, description = "The batch doesn't exist in this tenant"),
         (status = 409,
-            description = "The batch isn't a comparison, or some of its items haven't been rejudged yet and you didn't \
-                set `leave_out_unfinished`"),
+            description = "The batch isn't a comparison, a problem has a newer version than the one that it used, or \
+                some of its items haven't been rejudged yet and you didn't set `leave_out_unfinished`"),
     ),
 )]
 pub async fn apply(call: Call<Operate>, id: web::Path<String>, body: web::Payload) -> Reply {
     let id = id_in(&id, "batch")?;
     let input = call.optional_command(body).await?;
-    Ok(HttpResponse::Ok().json(BatchAnswer::from(batches::apply(call.session(), id, input).await?)))
+    let row = batches::apply(call.session(), id, input).await?;
+    super::batches::wake_runner(&call);
+    Ok(HttpResponse::Ok().json(BatchAnswer::from(row)))
 }

@@ -83,6 +83,7 @@ pub async fn read(call: Call<ManageTokens>, name: web::Path<String>) -> Reply {
     responses(
         (status = 200, description = "The endpoint", body = WebhookEndpoint),
         (status = 404, description = "The endpoint doesn't exist in this tenant"),
+        (status = 409, description = "A field doesn't have its `expected` value"),
     ),
 )]
 pub async fn update(call: Call<ManageTokens>, name: web::Path<String>, body: web::Payload) -> Reply {

@@ -13,13 +13,17 @@ use judge_relay_operations::InvalidField;
 pub use parameters::{Parameters, time_of};
 
 use crate::ApiError;
+use crate::paging::LIMIT_DEFAULT;
 
 /// Maximum number of unknown parameters reported, so that the size of a response stays bounded.
 const UNKNOWN_MAX: usize = 20;
 
 /// The parameters as they were sent, decoded.
+#[derive(Clone)]
 pub struct Query {
     pairs: Vec<(String, String)>,
+    /// The size of a list's page if there's no `limit`.
+    default_page_size: i64,
 }
 
 impl Query {
@@ -37,7 +41,12 @@ impl Query {
 
     pub fn parse(text: &str) -> Query {
         let pairs = url::form_urlencoded::parse(text.as_bytes()).into_owned().collect();
-        Query { pairs }
+        Query { pairs, default_page_size: LIMIT_DEFAULT }
+    }
+
+    /// For downloads, which read larger pages than a client can ask for.
+    pub fn with_default_page_size(self, default_page_size: i64) -> Query {
+        Query { default_page_size, ..self }
     }
 
     /// Reads a declared query, and refuses unknown parameters.

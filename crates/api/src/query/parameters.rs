@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::{FromQuery, Query, problem};
 use crate::ApiError;
-use crate::paging::{LIMIT_DEFAULT, LIMIT_MAX, id_of_cursor};
+use crate::paging::{LIMIT_MAX, id_of_cursor};
 
 /// A reader of one query. Its methods return `None` for a parameter that is missing or invalid.
 pub struct Parameters<'a> {
@@ -156,7 +156,7 @@ impl<'a> Parameters<'a> {
     }
 
     pub fn page_size(&mut self, name: &'a str) -> i64 {
-        self.number(name, 1, LIMIT_MAX).map_or(LIMIT_DEFAULT, i64::from)
+        self.number(name, 1, LIMIT_MAX).map_or(self.query.default_page_size, i64::from)
     }
 }
 

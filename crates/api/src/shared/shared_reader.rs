@@ -6,7 +6,7 @@
 //! If it dies here: the requests of its statements get 503, and it starts again with the same queues.
 //! Poison: a read that panics is divided, until only the requests for one key fail.
 //!
-//! Tokens, lanes and languages are read in the same way, but by Intake: no submission is accepted without them.
+//! Intake does the shared reads of tokens, lanes and languages, because no submission is accepted without them.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -27,7 +27,7 @@ pub fn start(default_filter: &str) {
     let format = is_json(&variable(FORMAT_VARIABLE).unwrap_or_default());
     let as_json = format == Ok(true);
     let started = env_logger::Builder::new()
-        .parse_filters(&with_subjects(&with_crates(variable("RUST_LOG").as_deref().unwrap_or(default_filter))))
+        .parse_filters(variable("RUST_LOG").as_deref().unwrap_or(default_filter))
         .format(move |out, record| {
             let time = crate::clock::now().format("%Y-%m-%dT%H:%M:%S%.3fZ").to_string();
             writeln!(out, "{}", if as_json { json_line(&time, record) } else { text_line(&time, record) })
@@ -100,45 +100,6 @@ impl VisitValue<'_> for FieldText {
     }
 }
 
-/// Lets `judge_relay::store=debug` also select the crate `judge_relay_store`. A directive matches by prefix, so `judge_relay`
-/// selects all crates anyway.
-fn with_crates(filter: &str) -> String {
-    let (directives, pattern) = filter.split_at(filter.find('/').unwrap_or(filter.len()));
-    let mut all = directives.to_owned();
-    for rest in directives.split(',').filter_map(|directive| directive.trim().strip_prefix("judge_relay::")) {
-        let rest = rest.strip_prefix("http").map_or(rest.to_owned(), |rest| format!("api{rest}"));
-        all.push_str(&format!(",judge_relay_{}", rest.replace("api::dashboard", "dashboard")));
-    }
-    all + pattern
-}
-
-/// Modules that a filter may name without their subject: the short name, and the module's path.
-const SHORT_NAMES: [(&str, &str); 9] = [
-    ("store::connect", "store::db::connect"),
-    ("store::copies", "store::recovery::copies"),
-    ("store::hidden", "store::db::denied"),
-    ("store::migrations", "store::db::migrations"),
-    ("store::search", "store::reports::search"),
-    ("store::transitions", "store::delivery::transitions"),
-    ("operations::import", "operations::cutover::import"),
-    ("operations::rejudge", "operations::operator::rejudge"),
-    ("operations::self_test", "operations::delivery::self_test"),
-];
-
-/// Lets `judge_relay_store::connect=debug` also select `judge_relay_store::db::connect`, as filters for 0.5.0 expect.
-fn with_subjects(filter: &str) -> String {
-    let (directives, pattern) = filter.split_at(filter.find('/').unwrap_or(filter.len()));
-    let mut all = directives.to_owned();
-    for module in directives.split(',').filter_map(|directive| directive.trim().strip_prefix("judge_relay_")) {
-        for (short_name, path) in SHORT_NAMES {
-            if let Some(rest) = module.strip_prefix(short_name) {
-                all.push_str(&format!(",judge_relay_{path}{rest}"));
-            }
-        }
-    }
-    all + pattern
-}
-
 /// A panic message can quote foreign text, which the default hook would print as it is. Nor does that hook write JSON.
 fn escape_panics(as_json: bool) {
     let default_hook = std::panic::take_hook();
@@ -167,24 +128,6 @@ mod tests {
                 r#"{"time":"t","level":"WARN","module":"m","message":"parking submission 17","#,
                 r#""field_level":"a\"\\nb","submission_id":"17"}"#
             )
-        );
-    }
-
-    #[test]
-    fn a_filter_may_name_a_crate_as_a_module_of_the_binary() {
-        assert_eq!(with_crates(SERVICE), SERVICE);
-        assert_eq!(
-            with_crates("judge_relay::store::pool=debug,judge_relay::http=off/lease"),
-            "judge_relay::store::pool=debug,judge_relay::http=off,judge_relay_store::pool=debug,judge_relay_api=off/lease"
-        );
-    }
-
-    #[test]
-    fn a_filter_may_leave_out_the_subject() {
-        assert_eq!(with_subjects(SERVICE), SERVICE);
-        assert_eq!(
-            with_subjects("judge_relay_store::connect::session=debug/lease"),
-            "judge_relay_store::connect::session=debug,judge_relay_store::db::connect::session=debug/lease"
         );
     }
 }

@@ -13,7 +13,7 @@ use prometheus::{
 /// All metrics of the process.
 pub static METRICS: LazyLock<Metrics> = LazyLock::new(|| Metrics::fresh().with_process().begin_at_zero());
 
-/// One line is one metric: its help, its name without the prefix `judge_relay_`, its kind and its labels.
+/// Each entry is one metric: its help, its name without the prefix `judge_relay_`, its kind and its labels.
 macro_rules! metrics {
     ($($(#[doc = $help:literal])+ $name:ident: $kind:ty $([$($label:literal),+])?,)+) => {
         /// The metrics; each field's name is its metric's, without the prefix `judge_relay_`.
@@ -40,189 +40,209 @@ macro_rules! metrics {
 }
 
 metrics! {
-    /// Always 1; the label has the version of this process.
+    /// Always 1. The label holds the version of this process.
     build_info: IntGaugeVec ["version"],
-    /// HTTP responses, by the pattern of their route.
+    /// HTTP responses, by route pattern. The route is `other` if the path is unknown or the request timed out before it
+    /// was authenticated.
     http_responses_total: IntCounterVec ["route", "status"],
-    /// Seconds from a submission to its first verdict. Runs, shadows and rejudges are left out.
+    /// The time from submission to the first verdict. Runs, shadows and rejudges aren't included.
     first_verdict_seconds: WaitHistogram ["lane"],
-    /// Jobs that would run now if the judge had slots for all.
+    /// Jobs that would be running now if the judge had enough slots. Use this for autoscaling.
     slots_wanted: GaugeVec,
-    /// Submission requests, by answer.
+    /// Submissions that the API has responded to, whether they were sent individually or in batches.
     submissions_total: IntCounterVec ["answer"],
-    /// Submissions that wait for their commit.
+    /// Submissions that are waiting to be committed.
     intake_uncommitted: IntGauge,
-    /// Age of the oldest open transaction of PostgreSQL, if it is over a minute.
+    /// The age of the oldest open transaction, once it's at least a minute old.
     long_transaction_seconds: GaugeVec ["pid", "user", "application"],
-    /// Requests refused and connections closed by a resource limit.
+    /// Requests that were rejected and connections that were closed because of a resource limit.
     http_limited_total: IntCounterVec ["limit"],
-    /// Requests answered with 503 because of an overload or a fault of PostgreSQL.
+    /// Requests that got a 503 because of overload or a PostgreSQL failure. The `request` label is `submission` or
+    /// `other`.
     http_refused_total: IntCounterVec ["request", "cause"],
     /// Open long polls and live status streams.
     http_waits_open: IntGauge,
-    /// Database queries that all open waits have shared.
+    /// Database queries made for long polls and live status streams.
     http_wait_polls_total: IntCounter,
-    /// Bytes reserved for API request bodies.
+    /// Bytes reserved for the bodies of API requests.
     http_body_bytes: IntGauge,
-    /// 1 while this process refuses submissions for this cause.
+    /// 1 while this replica is rejecting submissions for the given cause.
     submissions_refused: IntGaugeVec ["cause"],
-    /// 1 while this process is not ready because it is `starting` or `migrating`.
+    /// 1 while this replica is `starting` or `migrating`, except during its first few seconds.
     start_waiting: IntGaugeVec ["cause"],
-    /// 1 while this process cannot write to Redis for this cause.
+    /// 1 while this replica can't write to Redis for the given cause.
     redis_failing: IntGaugeVec ["cause"],
-    /// Losses of data in PostgreSQL that nobody has acknowledged.
+    /// Data losses that nobody has acknowledged yet.
     data_losses_open: Gauge,
-    /// 1 while several servers of DATABASE_URL take writes.
+    /// 1 while more than one PostgreSQL server is accepting writes.
     several_primaries: IntGauge,
-    /// 1 while this process waits to hear whether its database is the original or a copy.
+    /// 1 while this replica is waiting for you to declare whether the database is the original or a copy.
     awaits_copy_decision: IntGauge,
-    /// Outbox rows leased, by destination kind.
+    /// Rows that were leased. The destination is `judge` or `events`.
     outbox_claimed_total: IntCounterVec ["destination"],
-    /// Outbox rows appended to a stream, or found there already.
+    /// Rows that were published. The destination can also be `own-events`.
     outbox_published_total: IntCounterVec ["destination"],
-    /// Rows that could not be marked as published because they had been claimed again.
+    /// Rows whose lease was lost.
     outbox_claim_lost_total: IntCounter,
-    /// Rows that were claimed again because their lease had expired.
+    /// Rows that were reclaimed because their lease had expired.
     outbox_lease_expired_total: IntCounter,
-    /// Appends suppressed by a deduplication key.
+    /// Duplicate appends that were suppressed.
     outbox_dedup_hits_total: IntCounter,
-    /// Rows put into quarantine.
+    /// Rows that were put into quarantine.
     outbox_quarantined_total: IntCounter,
-    /// Failures to publish, by cause.
+    /// Failed appends to Redis.
     outbox_errors_total: IntCounterVec ["cause"],
-    /// Requests refused because their token is `missing` or `invalid`: unknown, revoked or expired.
+    /// Requests whose token was `missing` (for example, before signing in) or `invalid` (unknown, revoked or expired).
     token_refusals_total: IntCounterVec ["reason"],
-    /// Clients' tokens in use that are `expiring` within 14 days, or `expired` and still sent.
+    /// Client tokens that are in use and `expiring` within 14 days, or that have `expired` but are still being sent.
     client_tokens: IntGaugeVec ["state"],
-    /// Webhook requests, by outcome.
+    /// Webhook requests. The outcome is `delivered`, `failed` or `parked`.
     webhook_requests_total: IntCounterVec ["outcome"],
-    /// 1 for the state of each webhook endpoint.
+    /// 1 for the endpoint's current state: `active`, `paused`, `failing`, `disabled` or `manual` (disabled by an
+    /// administrator).
     webhook_endpoint_state: IntGaugeVec ["tenant", "name", "state"],
-    /// Seconds from claiming a row to marking it as published.
+    /// The time from leasing a row to marking it as published.
     outbox_publish_seconds: Histogram,
-    /// Unpublished rows, by destination.
+    /// Unpublished rows. Counting stops at 100,000.
     outbox_pending: IntGaugeVec ["destination"],
-    /// Age of the oldest unpublished row that is not deferred, by destination.
+    /// The age of the oldest unpublished row, not counting deferred jobs.
     outbox_oldest_seconds: GaugeVec ["destination"],
-    /// Rows in quarantine now.
+    /// Rows that are currently in quarantine.
     outbox_quarantined: Gauge,
-    /// Submissions that failed by the workers' fault and wait for their retry.
+    /// Retries that are waiting after a system error that was blamed on the judge's workers.
     outbox_held: Gauge,
-    /// Entries in a stream.
+    /// The number of entries in the stream.
     stream_length: IntGaugeVec ["stream"],
-    /// 1 while own events wait because their stream is at its size limit.
+    /// 1 while your own events are waiting because their stream has reached its size limit.
     own_stream_full: IntGauge,
     /// Events that were deleted early because Redis was short of memory.
     events_trimmed_total: IntCounterVec ["stream"],
-    /// 1 while this consumer group's unacknowledged events keep Redis short of memory.
+    /// 1 while new events are held back because this consumer group hasn't acknowledged the oldest ones.
     group_fills_redis: IntGaugeVec ["name"],
-    /// Entries read and not acked.
+    /// Entries that have been read but not acknowledged.
     stream_pending: IntGaugeVec ["stream"],
-    /// Age of a stream's oldest entry since it was appended.
+    /// The age of the oldest entry.
     stream_oldest_seconds: GaugeVec ["stream"],
-    /// Events that a consumer has not processed.
+    /// Events that the consumer hasn't processed yet. This is a lower bound.
     event_consumer_lag_events: IntGaugeVec ["kind", "tenant", "name"],
-    /// Age of the oldest event that a consumer has not processed.
+    /// The age of the oldest event that the consumer hasn't processed.
     event_consumer_lag_seconds: GaugeVec ["kind", "tenant", "name"],
-    /// That age as a share of the retention period; at 1 the consumer loses events.
+    /// The consumer's lag in seconds divided by the retention period. When this reaches 1, the consumer starts to lose
+    /// events.
     event_consumer_retention_ratio: GaugeVec ["kind", "tenant", "name"],
-    /// Seconds from writing an intent to reading it from the stream, including its backoff.
+    /// The time from writing an outbox row to reading its stream entry, including any backoff.
     stream_delay_seconds: Histogram,
-    /// Streams or groups found missing and created again.
+    /// Streams or consumer groups that were recreated after Redis lost them.
     stream_losses_total: IntCounterVec ["stream"],
-    /// Entries taken over from a dead or stuck process.
+    /// Entries that were reclaimed from dead replicas.
     stream_reclaimed_total: IntCounterVec ["outcome"],
-    /// POSTs to the judge, by outcome.
+    /// Jobs posted to the judge. The outcome is `accepted`, `ambiguous` (we don't know whether the judge got it),
+    /// `door` (the judge was unavailable or deferred the job) or `refused` (the judge rejected this particular
+    /// request).
     dispatch_total: IntCounterVec ["outcome"],
-    /// Seconds a POST to the judge took.
+    /// The time it takes to post a job to the judge.
     dispatch_seconds: Histogram,
-    /// Entries that needed no POST, by reason.
+    /// Entries that weren't sent to the judge. The reasons `unknown` and `future` point to data loss in PostgreSQL.
+    /// `unknown` can also come from an erasure while the lane wasn't moving.
     dispatch_skipped_total: IntCounterVec ["reason"],
-    /// Attempts at the judge, by lane.
+    /// Jobs that are at the judge and aren't overdue, across all replicas. Canceled jobs are included.
     attempts_in_flight: IntGaugeVec ["lane"],
-    /// Live attempts by state.
+    /// Attempts that are `sending`, `accepted` or `ambiguous`.
     attempts_live: IntGaugeVec ["state"],
-    /// 1 while this process sends no job because the judge is unreachable or rejecting.
+    /// 1 while this replica isn't sending any jobs because the judge is `unreachable` or `rejecting`.
     breaker_open: IntGauge,
-    /// Offset of the judge's clock.
+    /// The judge's clock minus this replica's clock.
     controller_clock_offset_seconds: Gauge,
-    /// Seconds since the last authentic message from the judge; -1: never.
+    /// The time since the last callback, or -1 if there hasn't been one yet.
     controller_silent_seconds: Gauge,
-    /// Seconds for which the workers have been failing every job; 0 if they are healthy.
+    /// How long the workers have been failing every job, or 0 if they aren't.
     controller_failing_seconds: Gauge,
-    /// 1 for the state that the judge is in, 0 for the others.
+    /// 1 for the judge's current state, and 0 for the others.
     controller_state: IntGaugeVec ["state"],
-    /// 1 while the judge has this problem, else 0.
+    /// 1 while the judge has the given problem.
     controller_problem: IntGaugeVec ["problem"],
-    /// 1 while this stage has had due work and no progress for 30 s, else 0.
+    /// 1 while the given stage is stalled, and 0 otherwise.
     stage_stalled: IntGaugeVec ["stage"],
-    /// Jobs that were sent and have not started; with the judge's status also queued and undelivered jobs.
+    /// Jobs that are `unstarted`. If the service can read the judge's status, it also reports `queued` and
+    /// `undelivered` jobs.
     controller_jobs: GaugeVec ["stage"],
     /// The current limit on unstarted jobs.
     controller_unstarted_limit: Gauge,
-    /// Jobs that the workers of this name take at once; needs the judge's status.
+    /// The number of jobs that the workers with this name can run concurrently. It's only reported if the service can
+    /// read the judge's status.
     judger_capacity: GaugeVec ["judger"],
-    /// Jobs that the workers of this name hold; needs the judge's status.
+    /// The number of jobs that the workers with this name are holding. It's only reported if the service can read the
+    /// judge's status.
     judger_load: GaugeVec ["judger"],
-    /// Callbacks, by kind and outcome.
+    /// Callbacks from the judge. An accepted callback is `noted` (a progress update), `applied`, `spilled` (buffered in
+    /// Redis) or `buried` (dead-lettered). A rejected one is `malformed`, `unknown_key` or `wrong_tag`. The judge has
+    /// to retry after `busy`, `body_incomplete`, `not_stored` and `no_answer`.
     callbacks_total: IntCounterVec ["kind", "outcome"],
-    /// 1 when this process reaches its own callback endpoint through BASE_URL, 0 when it does not, -1 while that is not known.
+    /// The result of testing `BASE_URL`: 1 if the test passed, 0 if it failed, and -1 if the result isn't known yet.
     callbacks_would_arrive: IntGauge,
-    /// Seconds from a callback's last byte to its answer.
+    /// The time from receiving a callback's last byte to responding.
     callback_seconds: Histogram,
-    /// Finish callbacks, by their effect.
+    /// Results from the judge. Those that take effect are `applied`, `system_error` or `buried` (dead-lettered). Those
+    /// that don't are `duplicate`, `conflicting` (a second, different result) or `stale` (for an old generation). After
+    /// data loss, you may also see `future` and `unknown`.
     results_total: IntCounterVec ["disposition"],
-    /// Finish callbacks without effect that were not stored because their attempt has reached the limit.
+    /// Results that weren't stored because their attempt already had 16. This count shouldn't grow.
     results_not_kept_total: IntCounter,
-    /// Seconds of the transaction that applies a batch.
+    /// The duration of the transaction that applies a batch of results.
     apply_seconds: Histogram,
-    /// Items of rejudge batches, by outcome.
+    /// Items in rejudge batches, by outcome.
     rejudge_items_total: IntCounterVec ["outcome"],
-    /// Submissions that wait for a judging or are at the judge, by state.
+    /// Submissions that are `pending` or `judging`.
     submissions_open: IntGaugeVec ["state"],
-    /// Reconciliation counts of submissions: committed must equal the sum of all other entries.
+    /// Counts that let you check that no submission has vanished: `committed` must equal `waiting` + `at_controller` +
+    /// `judged` + `parked` + `cancelled` + `removed`. The metric is absent while 100,000 or more submissions are
+    /// waiting.
     ledger: IntGaugeVec ["entry"],
-    /// Problems that Reconciler found and repaired, by kind.
+    /// Lost work that was found and requeued. The count for `astray` (submissions that had dropped out of the queue)
+    /// should stay at 0.
     reconciler_findings_total: IntCounterVec ["kind"],
-    /// Open dead letters, by cause.
+    /// Open dead letters.
     dead_letters_open: IntGaugeVec ["cause"],
-    /// Dead rows that vacuum has not removed, by table.
+    /// Dead rows in the service's tables that vacuum hasn't removed yet.
     table_dead_rows: IntGaugeVec ["table"],
-    /// Live rows in each table of the service, as PostgreSQL estimates them.
+    /// PostgreSQL's estimate of the live rows in each of the service's tables.
     table_live_rows: IntGaugeVec ["table"],
-    /// Size of each table of the service with its indexes.
+    /// The size of each of the service's tables, including its indexes.
     table_bytes: IntGaugeVec ["table"],
-    /// Write-ahead log that a replication slot retains.
+    /// The amount of WAL that a replication slot is retaining.
     slot_retained_bytes: GaugeVec ["slot"],
-    /// Growth of the retained log, averaged over about ten minutes.
+    /// How fast the retained WAL is growing, averaged over about ten minutes.
     slot_growth_bytes_per_second: GaugeVec ["slot"],
-    /// 1 while a reader is connected to the slot.
+    /// 1 while a reader is connected to the replication slot.
     slot_active: IntGaugeVec ["slot"],
-    /// 1 for the slot's `wal_status`: `reserved`, `extended`, `unreserved`, `lost`, or `unused` before its first use.
+    /// 1 for the replication slot's current `wal_status`: `reserved`, `extended`, `unreserved`, `lost`, or `unused`
+    /// before its first use.
     slot_wal_status: IntGaugeVec ["slot", "status"],
-    /// Estimated share of PostgreSQL's disk that is in use; only with `up`, or if the disk's size or path is set.
+    /// The estimated fraction of PostgreSQL's disk that's in use. It's only reported with `up`, or if you've set
+    /// `JUDGE_RELAY_DATABASE_DISK_BYTES` or `JUDGE_RELAY_DATABASE_DISK_PATH`.
     disk_used_ratio: GaugeVec,
-    /// Time until that disk is full; only if its size is known and its use is growing.
+    /// The time until PostgreSQL's disk is full. It's only reported along with `disk_used_ratio`, and only while usage
+    /// is growing.
     disk_full_seconds: GaugeVec,
-    /// Rows written to the archive.
+    /// Rows that were written to the archive.
     archived_rows_total: IntCounter,
-    /// How long the oldest expired row has waited for the archive.
+    /// How long the oldest expired row has been waiting to be archived.
     archive_oldest_seconds: Gauge,
-    /// Rows deleted after their retention period, by table.
+    /// Rows that were deleted because they expired, not counting those deleted together with their submission.
     rows_swept_total: IntCounterVec ["table"],
-    /// Restarts of an actor.
+    /// How often the actor has restarted since the process started.
     actor_restarts: IntGaugeVec ["actor"],
-    /// 1 while an actor's loop works.
+    /// 1 while the actor is working.
     actor_up: IntGaugeVec ["actor"],
-    /// Seconds since an actor's last pass ended.
+    /// The time since the actor finished its last loop iteration.
     actor_last_pass_seconds: GaugeVec ["actor"],
-    /// Seconds that an actor's pass took.
+    /// The duration of one loop iteration. For Intake and SharedReader, it's the duration of one SQL statement.
     actor_pass_seconds: HistogramVec ["actor"],
-    /// Passes of an actor that ended with an error or timed out.
+    /// Loop iterations that failed or timed out.
     actor_pass_errors_total: IntCounterVec ["actor"],
-    /// 1 if the last collection of table and stream gauges succeeded. Gauges that could not be collected are absent.
+    /// 1 if the replica could read all the gauges for tables and streams.
     collector_up: IntGauge,
-    /// Failed gauge collections, by source.
+    /// Failures to read the gauges for `tables` or `streams`.
     collector_errors_total: IntCounterVec ["source"],
 }
 

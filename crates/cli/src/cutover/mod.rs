@@ -130,7 +130,7 @@ pub(super) fn cutover(arguments: &Arguments) -> ExitCode {
                 add_contests: Some(given.contest.clone()),
                 remove_contests: Some(given.remove_contest.clone()),
                 percent: given.percent,
-                verdict_order: None,
+                ..SetCutover::default()
             },
         };
         Ok(shown(&cutover::set(session, command.into()).await?))

@@ -2,6 +2,7 @@
 
 use judge_relay_base::visible;
 use judge_relay_judging::problem::difference::Change;
+use judge_relay_judging::problem::scoring::ScoreMode;
 use judge_relay_operations::common::shell::{self, option};
 use judge_relay_operations::problems::report::{self, ProblemGroup, ProblemVersion};
 use judge_relay_operations::{Outcome, Session};
@@ -107,6 +108,9 @@ pub(super) fn describe(tenant: &str, version: &ProblemVersion) -> String {
         lines.push(format!("  {}: {points}, rule {rule}, cases: {case_count}{requires}", visible::line(name)));
     }
     lines.extend(version.checker_points.map(|unit| format!("  from the checker or interactor: {unit}")));
+    if version.score_mode == ScoreMode::MaxSubtask {
+        lines.push("score mode:   max_subtask, which adds up a user's best result for each group".to_owned());
+    }
     if !version.languages.is_empty() {
         lines.push(format!("languages:    {}", version.languages.join(", ")));
     }

@@ -6,6 +6,8 @@ use std::str::FromStr;
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use judge_relay_base::visible;
+use judge_relay_judging::encoding::Encoding;
+use judge_relay_judging::problem::scoring::ScoreMode;
 use judge_relay_judging::problem::{CheckerPoints, Convention, Layout, Policy, UploadOptions};
 use judge_relay_operations::common::shell;
 use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem, WHOLE_UPLOAD};
@@ -36,8 +38,8 @@ pub(super) struct Arguments {
     /// Time limit multipliers by language, such as java=2,python=3.5.
     #[arg(long, value_name = "FACTORS")]
     time_factors: Option<String>,
-    /// Which cases to run: `all` runs every case, and `fuse` stops at the first one that fails. Defaults to `fuse` for
-    /// a package and `all` for pairs of files.
+    /// Which cases to run: `all` runs every case, and `fuse` continues after a failure only with the cases that can
+    /// still earn points. Defaults to `fuse` for a package and `all` for pairs of files.
     #[arg(long, value_parser = one_of::<Policy>(&Policy::ALL.map(Policy::as_str)))]
     policy: Option<Policy>,
     /// The rules for comparing a program's output with the expected output. Defaults to the package's rules, or `heng`
@@ -62,6 +64,10 @@ pub(super) struct Arguments {
     /// CRLF to LF. It also rejects Git LFS pointers, RTF files and pairs' expected outputs that aren't UTF-8.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     keep_bytes: Option<bool>,
+    /// The encoding of any sources, settings, file names and pairs' text that aren't valid UTF-8, such as gbk or
+    /// windows-1252. A package's cases are never converted from it.
+    #[arg(long)]
+    encoding: Option<Encoding>,
     /// Don't compare the file that a testlib interactor writes with the expected output.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     ignore_interactor_file: Option<bool>,
@@ -83,6 +89,11 @@ pub(super) struct Arguments {
     /// all-or-nothing groups. With `none`, the problem is pass-fail. Defaults to the package's scoring.
     #[arg(long)]
     points: Option<String>,
+    /// How a user's submissions make up their result: `max` counts the best submission, and `max_subtask` adds up the
+    /// best result for each group. Defaults to the package's setting, or to `max_subtask` for an IOI task and `max`
+    /// otherwise.
+    #[arg(long, value_name = "MODE", value_parser = one_of::<ScoreMode>(&ScoreMode::ALL.map(ScoreMode::as_str)))]
+    score_mode: Option<ScoreMode>,
     /// What kind of number the checker or interactor reports. For testlib, choose `fraction`, `percent` or `points` to
     /// set the unit of quitp. Defaults to the package's setting, or to `pc_only` or `icpc` for pairs of files with
     /// points.
@@ -108,7 +119,8 @@ pub(super) struct Arguments {
     /// Show the warnings and changes, without storing anything.
     #[arg(long)]
     dry_run: bool,
-    /// The maximum size of the zipped test data. Unpacked, it can be up to four times this size.
+    /// The maximum size of the zip, or of a folder's test data once it's zipped. Unpacked, the test data can be up to
+    /// four times this size.
     #[arg(long, value_name = "BYTES", env = "JUDGE_RELAY_UPLOAD_BYTES", default_value_t = 256 << 20,
           value_parser = clap::value_parser!(u64).range(1 << 20..=2 << 30))]
     upload_bytes: u64,
@@ -135,12 +147,14 @@ impl Arguments {
             convention: self.convention,
             arguments: self.arguments.clone(),
             keep_bytes: self.keep_bytes,
+            encoding: self.encoding,
             ignore_interactor_file: self.ignore_interactor_file,
             layout: self.layout,
             name: self.name.clone(),
             samples: self.samples.clone(),
             open: self.open,
             points: self.points.clone(),
+            score_mode: self.score_mode,
             checker_points: self.checker_points,
             languages: self.languages.clone(),
             submission_name: self.submission_name.clone(),

@@ -146,6 +146,11 @@ fn text(Verified { verification: verified, stored_version }: &Verified) -> Strin
         0 => {
             format!("Version {version} has no solution to judge; upload it with folders such as submissions/accepted.")
         }
+        all if agreeing == all && !verified.passed => {
+            format!(
+                "Version {version}: all solutions agree with their folders, but it fails because of a warning above."
+            )
+        }
         all => format!("Version {version}: {agreeing} of {all} solutions agree with their folders."),
     });
     lines.join("\n")

@@ -70,6 +70,7 @@ async fn text_of_user(session: Session<'_>, results: &ResultTable, row: &ResultR
     for problem in &results.problems {
         text += &format!("\n== {} ==\n", named(&problem.problem_id, problem.problem_name.as_deref()));
         match row.cells.get(&problem.problem_id) {
+            Some(cell) if cell.withheld => text += &text_of_points(cell),
             Some(cell) => {
                 let feedback = match cell.shown_submission() {
                     Some(id) => operate_again(async || feedback::read(session, id).await).await?,

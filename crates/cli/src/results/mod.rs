@@ -159,6 +159,7 @@ fn table_text(results: &ResultTable) -> String {
 fn cell_text(cell: &ResultCell) -> String {
     let result = match cell.score {
         Some(score) => score.to_string(),
+        None if cell.withheld => "withheld".to_owned(),
         None if cell.solved => "yes".to_owned(),
         None => "no".to_owned(),
     };

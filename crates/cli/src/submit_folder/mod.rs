@@ -1,7 +1,8 @@
 //! `submissions submit FOLDER` or `ZIP`: submits each user's program, waits for the verdicts, and prints the results.
 
+pub(super) mod files;
 mod mismatches;
-mod report;
+pub(super) mod report;
 
 use std::cell::Cell;
 use std::fs;
@@ -10,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use judge_relay_base::visible;
 use judge_relay_grading::grades::assignment::Policy;
-use judge_relay_operations::grading::{self, GradebookFile, Input, Limits, Options, Origin, Progress};
+use judge_relay_grading_operations::{self as grading, GradebookFile, Input, Limits, Options, Progress};
 use judge_relay_operations::{OperationError, Outcome, Session};
 
 use super::operation::{CommandOutput, refused};
@@ -35,12 +36,13 @@ async fn grade(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOu
     err!("reading {}", visible::line(&arguments.file.to_string_lossy()));
     let options = Options {
         template: arguments.template(),
-        origin: arguments.platform.map_or(Origin::Teacher, Origin::Platform),
+        origin: arguments.origin(),
         pattern: arguments.pattern.clone(),
+        encoding: arguments.encoding,
         gradebook: arguments.gradebook.as_deref().map(read_gradebook).transpose()?,
         column: arguments.column.clone(),
         policy: Policy { scales: arguments.scale, keeps_grades: arguments.keep_grades },
-        writes_zeros: arguments.write_zeros,
+        confirms: arguments.write_zeros,
         rejudges: arguments.rejudge,
         with_feedback: arguments.feedback.is_some(),
         limits: Limits::COMMAND,
@@ -55,7 +57,7 @@ async fn grade(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOu
     }
 }
 
-fn read_gradebook(file: &Path) -> Outcome<GradebookFile> {
+pub(super) fn read_gradebook(file: &Path) -> Outcome<GradebookFile> {
     let unreadable = |error| OperationError::NotNow(format!("--gradebook {} cannot be read: {error}", file.display()));
     Ok(GradebookFile { name: file.to_owned(), content: fs::read(file).map_err(unreadable)? })
 }

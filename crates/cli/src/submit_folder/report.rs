@@ -1,21 +1,18 @@
 //! What the command prints and writes once all verdicts are there, and whether it has succeeded.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use judge_relay_base::{table, visible};
-use judge_relay_grading::download::platforms::Platform;
-use judge_relay_grading::feedback::{self, Written, is_zipped};
-use judge_relay_grading::gradebook::Summary;
 use judge_relay_grading::grades::table::{Row, Table};
 use judge_relay_grading::grades::warning::Warning;
 use judge_relay_grading::hand_ins::skip::Skip;
-use judge_relay_grading::output_file;
 use judge_relay_grading::projects::doubts::Doubt;
 use judge_relay_grading::projects::graded::Graded;
-use judge_relay_operations::grading::{Namesake, Report};
+use judge_relay_grading_operations::{GradedProblem, Namesake, Report};
 use judge_relay_operations::reports::plain_text::named;
 use serde_json::{Value, json};
 
+use super::files::Files;
 use super::mismatches::MismatchLists;
 use crate::operation::CommandOutput;
 use crate::submit::Arguments;
@@ -28,8 +25,7 @@ const ONLY_RESULTS: &str =
 pub(super) fn output(mut report: Report, tenant: &str, arguments: &Arguments) -> CommandOutput {
     let filter = arguments.template().result_filter();
     let excluded = report.graded.iter().filter(|one| one.is_excluded).collect();
-    let mismatches = MismatchLists { tenant, counted: &report.mismatches, excluded };
-    let mut is_done = report.is_complete();
+    let mismatches = MismatchLists { tenant, others: &report.other_submissions, excluded };
     let mut paragraphs = Vec::from_iter(report.warnings.iter().map(warning_text));
     paragraphs.extend([counts_and_faults(&report), statistics_text(&report)]);
     let mut json = json_of(&report);
@@ -48,48 +44,35 @@ pub(super) fn output(mut report: Report, tenant: &str, arguments: &Arguments) ->
         paragraphs.extend(mismatches);
     }
 
-    let mut next_steps = Vec::from_iter(missing_grades(report.without_grade()));
-    if let Some((gradebook, target)) = report.gradebook.as_ref().zip(arguments.grades.as_ref()) {
-        let filled = match output_file::write(target, gradebook.csv.as_bytes()) {
-            Ok(()) => {
-                next_steps.push(how_to_import(arguments.platform, target));
-                summary_of_grades(&gradebook.summary, target)
-            }
-            Err(error) => {
-                let text = format!("{} cannot be written: {error}", target.display());
-                CommandOutput { json: json!({ "error": text }), text, is_done: false }
-            }
-        };
-        is_done &= filled.is_done;
-        paragraphs.push(filled.text);
-        json["gradebook"] = filled.json;
-    }
-    if let Some(target) = &arguments.feedback {
-        let written = write_feedback(&report, target);
-        is_done &= written.is_complete();
-        paragraphs.push(written.summary(target));
-        if is_zipped(target) && written.failures == 0 {
-            next_steps.extend(how_to_upload(arguments.platform, target));
-        }
-        json["feedback"] = written.files.iter().map(|(user, file)| (user.as_str(), file.to_string_lossy())).collect();
-    }
-    paragraphs.extend((!next_steps.is_empty()).then(|| next_steps.join("\n")));
-    CommandOutput { json, text: paragraphs.join("\n\n"), is_done }
+    let files = Files {
+        platform: report.layout.map(|layout| layout.platform),
+        gradebook: report.gradebook.as_ref().zip(arguments.grades.as_deref()),
+        feedback: arguments.feedback.as_deref().map(|target| (&report.feedback, target)),
+        without_grade: report.without_grade(),
+    };
+    files.write(CommandOutput { json, text: paragraphs.join("\n\n"), is_done: report.is_complete() })
 }
 
-fn warning_text(warning: &Warning) -> String {
+pub(crate) fn warning_json(warning: &Warning) -> Value {
+    json!({ "text": warning.to_string(), "details": warning.details() })
+}
+
+pub(crate) fn warning_text(warning: &Warning) -> String {
     let mut lines = vec![format!("warning: {warning}")];
     lines.extend(warning.details().unwrap_or_default().lines().map(|line| format!("  {line}")));
     visible_lines(&lines)
 }
 
-fn statistics_text(Report { problem, unchecked, statistics, .. }: &Report) -> String {
+pub(crate) fn problem_line(problem: &GradedProblem) -> String {
     let version = problem.version.map(|number| format!(", version {number}")).unwrap_or_default();
-    let first = format!("problem: {}{version}", named(&problem.problem_id, problem.name.as_deref()));
-    visible_lines(&[vec![first], Vec::from_iter(unchecked.note()), statistics.lines()].concat())
+    format!("problem: {}{version}", named(&problem.problem_id, problem.name.as_deref()))
 }
 
-fn visible_lines(lines: &[String]) -> String {
+fn statistics_text(Report { problem, unchecked, statistics, .. }: &Report) -> String {
+    visible_lines(&[vec![problem_line(problem)], Vec::from_iter(unchecked.note()), statistics.lines()].concat())
+}
+
+pub(crate) fn visible_lines(lines: &[String]) -> String {
     Vec::from_iter(lines.iter().map(|line| visible::line(line))).join("\n")
 }
 
@@ -129,10 +112,9 @@ fn json_of(report: &Report) -> Value {
             "reason": doubt.text,
         })
     };
-    let warning = |one: &Warning| json!({ "text": one.to_string(), "details": one.details() });
     json!({
         "problem": report.problem,
-        "problem_warnings": report.warnings.iter().map(warning).collect::<Value>(),
+        "problem_warnings": report.warnings.iter().map(warning_json).collect::<Value>(),
         "doubted_cases": report.doubted_cases,
         "unchecked": report.unchecked,
         "statistics": report.statistics,
@@ -143,61 +125,7 @@ fn json_of(report: &Report) -> Value {
     })
 }
 
-fn table_text(hand_ins: &[Row]) -> String {
-    let Table { head, mut rows } = Table::of(hand_ins);
-    rows.iter_mut().flatten().for_each(|cell| *cell = visible::line(cell));
+pub(crate) fn table_text(hand_ins: &[Row]) -> String {
+    let Table { head, rows } = Table::of(hand_ins);
     table::within(TABLE_WIDTH, &head, &rows)
-}
-
-fn missing_grades(count: usize) -> Option<String> {
-    (count > 0).then(|| format!("Hand-ins without a grade: {count}. Follow their remarks, or grade them yourself."))
-}
-
-fn summary_of_grades(summary: &Summary, target: &Path) -> CommandOutput {
-    let first = format!("wrote {}; grades in {:?}: {}", target.display(), summary.column, summary.filled);
-    let lines = [vec![first], summary.lines()].concat();
-    CommandOutput::of(summary, visible_lines(&lines), summary.is_complete())
-}
-
-fn how_to_import(platform: Option<Platform>, grades: &Path) -> String {
-    let file = grades.display();
-    match platform {
-        Some(Platform::Moodle) => format!(
-            "Next: in Moodle, choose \"Upload grading worksheet\" for {file}. After any earlier upload, tick\n\
-             \"Allow updating records that have been modified more recently\", or Moodle skips the new grades.\n\
-             With that box ticked, the upload overwrites grades and comments entered since the download.\n\
-             If there are any, download the worksheet again, and repeat this command."
-        ),
-        _ => format!(
-            "Next: in Canvas's gradebook, choose Import for {file}.\n\
-             Canvas imports every column, so export again and repeat this command if any grade has changed."
-        ),
-    }
-}
-
-fn how_to_upload(platform: Option<Platform>, feedback: &Path) -> Option<String> {
-    let zip = feedback.display();
-    match platform? {
-        Platform::Moodle => {
-            Some(format!("After the grades, choose \"Upload multiple feedback files in a zip\" for {zip}."))
-        }
-        Platform::Canvas => Some(format!(
-            "In the menu of the assignment's column in Canvas, choose \"Re-Upload Submissions\" for {zip}.\n\
-             Each student gets a comment with the feedback: a text under the name of the file that they handed in."
-        )),
-        Platform::Blackboard => None,
-    }
-}
-
-fn write_feedback(report: &Report, target: &Path) -> Written {
-    let written = feedback::write(&report.feedback.files, target);
-    for error in &written.errors {
-        err!("{}", visible::line(&error.to_string()));
-    }
-    if let Some(example) = written.leftovers.first() {
-        let example = visible::line(&example.to_string_lossy());
-        let count = written.leftovers.len();
-        err!("warning: the feedback's folder has files that this run has not written: {count}, such as {example}");
-    }
-    Written { without_grade: report.feedback.without_grade, ..written }
 }

@@ -1,13 +1,16 @@
 //! `up`: options and output. The parts are in `judge_relay_stack`.
 
+mod disposable;
 mod foreign_database;
+mod languages;
 mod upgrade_note;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::process::ExitCode;
+use std::time::Instant;
 
-use anyhow::{Context, anyhow};
+use anyhow::{Context, anyhow, bail};
 use clap::Args;
 use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::fail;
@@ -22,7 +25,7 @@ use judge_relay_stack::{
 pub const HELP: &str = "\
 This command runs until it gets Ctrl-C or SIGTERM, and it logs to standard error. It restarts any part that dies, \
 and it also restarts the judger or the service if either is frozen for 60 seconds. PostgreSQL and Redis (or Valkey) \
-must be installed, but they don't need to be running.
+must be installed, but they don't need to be running. It reports that it's up once the judger has tested its languages.
 
 On the first start, it writes the secrets and the address (usually 127.0.0.1:8080) to DIR/settings.env. You can set \
 the variables for `serve` and `judger` in that file or in the environment, which takes precedence. To change the \
@@ -31,6 +34,11 @@ HENG_BASE_URL. Temporary files go in TMPDIR, which defaults to /var/tmp.
 
 To point the operator commands at this installation, set JUDGE_RELAY_DATA=DIR. Running `source DIR/env.sh` sets that \
 variable for you, along with RELAY and TOKEN.
+
+With --disposable, it starts an empty installation on free ports, for a site's tests. When that's ready, it prints one \
+line of JSON with `url`, `admin_token`, `client_token`, `database_url` and `redis_url`. When it's stopped or its parent \
+process ends, it deletes all of its data. It ignores every setting in the environment except RUST_LOG, TMPDIR and the \
+JUDGER_ variables, and it ignores JUDGER_LISTEN too.
 
 To log more details about startup, such as why a language is missing, set RUST_LOG=info.
 
@@ -48,8 +56,11 @@ const UNOPTIMISED: &str = "This build is not optimised, so it needs much more pr
 #[derive(Args)]
 pub struct UpOptions {
     /// The folder for all data and secrets. It's created on the first start.
-    #[arg(long, env = DATA_VARIABLE, value_name = "DIR")]
-    data: PathBuf,
+    #[arg(long, env = DATA_VARIABLE, value_name = "DIR", required_unless_present = "disposable")]
+    data: Option<PathBuf>,
+    /// Start an empty installation for a site's tests, print its address and tokens as JSON, and delete it at the end.
+    #[arg(long, conflicts_with_all = ["postgres_port", "stores_only"])]
+    disposable: bool,
     /// Where to run programs, as a comma-separated list of `local` and go-judge URLs. Each can end in =SLOTS. For a
     /// public site, use only go-judge [default: JUDGER_SANDBOX, or local].
     #[arg(long, value_name = "local|URL", value_parser = sandboxes)]
@@ -73,35 +84,56 @@ pub fn up(options: UpOptions) -> ExitCode {
 }
 
 async fn run(options: UpOptions) -> anyhow::Result<()> {
+    match options.data.clone() {
+        Some(data) if !options.disposable => run_in_folder(data, options).await,
+        // The variable may be set for the operator commands, so only the flag is a contradiction.
+        Some(data) if std::env::var_os(DATA_VARIABLE).as_deref() != Some(data.as_os_str()) => {
+            bail!("--disposable keeps no data, so leave out --data")
+        }
+        _ => disposable::run(options.judge).await,
+    }
+}
+
+async fn run_in_folder(data: PathBuf, options: UpOptions) -> anyhow::Result<()> {
+    let started = Instant::now();
     let mut stop = pin!(asked_to_stop());
-    let (folder, mut stack) = tokio::select! {
+    let (folder, mut stack, announcement) = tokio::select! {
         // A start in progress cannot be cancelled. Its parts end with this process, and the next start continues.
         () = &mut stop => std::process::exit(0),
-        started = tokio::task::spawn_blocking(move || start(&options)) => started??,
+        started = tokio::task::spawn_blocking(move || start(&data, &options)) => started??,
     };
     let has_own_postgres = stack.has_own_postgres();
+    let has_own_judger = stack.has_own_judger();
+    let database_url = stack.database_url().to_owned();
+    let announce = async {
+        if has_own_judger {
+            languages::until_tested(&database_url, started).await;
+        }
+        err!("{announcement}");
+        std::future::pending::<()>().await;
+    };
     tokio::select! {
         () = stack.supervise(stop) => {}
+        () = announce => {}
         () = upgrade_note::keep_updated(&folder), if has_own_postgres => {}
     }
     log::info!("stopping");
     stack.stop()
 }
 
-fn start(options: &UpOptions) -> anyhow::Result<(DataFolder, PrivateStack)> {
-    let folder = DataFolder::open(&options.data).with_context(|| format!("--data {}", options.data.display()))?;
+/// Also returns the text to print when the installation is ready.
+fn start(data: &Path, options: &UpOptions) -> anyhow::Result<(DataFolder, PrivateStack, String)> {
+    let folder = DataFolder::open(data).with_context(|| format!("--data {}", data.display()))?;
     let mut variables = variables(options, &folder)?;
     let storage =
         Storage::Lasting { folder: folder.path().to_owned(), postgres_port: postgres_port(options, &variables)? };
     if options.stores_only {
         let stack = PrivateStack::start_stores(&storage, variables)?;
         let source = publish(&folder, &stack)?;
-        err!("\nOnly the stores are up, until Ctrl-C. In another terminal: {source}");
-        return Ok((folder, stack));
+        return Ok((folder, stack, format!("\nOnly the stores are up, until Ctrl-C. In another terminal: {source}")));
     }
     foreign_database::confirm(&variables, &folder)?;
-    let warning = local_sandbox::choose(&mut variables, Isolation::DEFAULT, Some(folder.path()))
-        .map_err(|why| anyhow!("{why}\nOr use a go-judge: --judge http://HOST:5050"))?;
+    let warning = choose_sandbox(&mut variables, Some(folder.path()))?;
     let stack = PrivateStack::start(&storage, variables)?;
     let source = publish(&folder, &stack)?;
     if let Some(warning) = warning {
@@ -111,13 +143,19 @@ fn start(options: &UpOptions) -> anyhow::Result<(DataFolder, PrivateStack)> {
         err!("\n{UNOPTIMISED}");
     }
     // This output may go to a journal, so it only says where the token is.
-    err!(
+    let announcement = format!(
         "\njudge-relay is up, until Ctrl-C.\
          \n  In another terminal: {source}\
          \n  Dashboard: {}/dashboard/ (sign in with what `echo $TOKEN` prints there)\n",
         stack.base_url()
     );
-    Ok((folder, stack))
+    Ok((folder, stack, announcement))
+}
+
+/// Returns a warning if programs will run without isolation.
+fn choose_sandbox(variables: &mut Variables, data: Option<&Path>) -> anyhow::Result<Option<String>> {
+    local_sandbox::choose(variables, Isolation::DEFAULT, data)
+        .map_err(|why| anyhow!("{why}\nOr use a go-judge: --judge http://HOST:5050"))
 }
 
 /// Writes the files that commands read. Returns the command that sets a shell up.
@@ -135,15 +173,21 @@ fn variables(options: &UpOptions, folder: &DataFolder) -> anyhow::Result<Variabl
     let mut variables = Variables::from_process();
     let saved = folder.settings(&variables)?;
     variables.add_defaults(saved);
-    for warning in settings::remove_unknown(&mut variables) {
-        log::warn!("{warning}");
-    }
-    temporary_files::default_to_disk(&mut variables);
-    variables.set_default("RUST_LOG", LOG);
+    complete(&mut variables, options.judge.as_deref());
     if variables.get("DATABASE_URL").is_none() {
         variables.set(UPGRADE_NOTE_FILE, folder.upgrade_note_path().to_string_lossy());
     }
-    match &options.judge {
+    Ok(variables)
+}
+
+/// Removes the unknown variables, and adds `--judge` and the defaults of every installation.
+fn complete(variables: &mut Variables, judge: Option<&str>) {
+    for warning in settings::remove_unknown(variables) {
+        log::warn!("{warning}");
+    }
+    temporary_files::default_to_disk(variables);
+    variables.set_default("RUST_LOG", LOG);
+    match judge {
         Some(sandbox) => variables.set("JUDGER_SANDBOX", sandbox),
         None => variables.set_default("JUDGER_SANDBOX", "local"),
     }
@@ -156,7 +200,6 @@ fn variables(options: &UpOptions, folder: &DataFolder) -> anyhow::Result<Variabl
         }
     }
     variables.set(SET_BY_UP, own_parts.join(","));
-    Ok(variables)
 }
 
 fn postgres_port(options: &UpOptions, variables: &Variables) -> anyhow::Result<Option<u16>> {

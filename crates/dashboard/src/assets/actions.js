@@ -4,13 +4,39 @@
 const typedReasons = new WeakMap();
 /** @type {WeakSet<HTMLFormElement>} A live update may enable a button again, so its state is not enough. */
 const busyForms = new WeakSet();
+/** @type {WeakMap<HTMLFormElement, ActionRequest>} Requests that have failed, but may have had their effect. */
+const unsettledRequests = new WeakMap();
+/** After this time, pressing the button again means a new action, for example a rejudge after another correction. */
+const RETRY_WITHIN_MS = 10 * 60_000;
 
 /**
- * Names the action, its object and its effect. Adds to `body` what is chosen in the dialog.
+ * @typedef {object} ActionRequest
+ * @property {string} fields What the form held.
+ * @property {RequestBody} body The same, with what the preview and the confirmation have added.
+ * @property {string} key The idempotency key.
+ * @property {number} [sentAt] When it was last tried.
+ * @typedef {{action: string, number?: string | number}} Confirmed `number` is the count of the preview.
+ */
+
+/**
+ * Trying again with the same fields continues the earlier request, so that nothing is created twice.
+ * @param {HTMLFormElement} form
+ * @returns {ActionRequest}
+ */
+function requestOf(form) {
+  const body = bodyOf(form);
+  const fields = serialize(body);
+  const earlier = unsettledRequests.get(form);
+  if (earlier?.fields === fields && Date.now() - (earlier.sentAt ?? 0) < RETRY_WITHIN_MS) return earlier;
+  return { fields, body, key: newIdempotencyKey() };
+}
+
+/**
+ * Names the action, its object and its effect. Narrows `body` to what the dialog shows, and adds what is chosen in it.
  * @param {HTMLFormElement} form
  * @param {HTMLButtonElement} button
  * @param {RequestBody} body
- * @returns {Promise<string | null>} The action, if it is confirmed.
+ * @returns {Promise<Confirmed | null>}
  */
 async function confirmAction(form, button, body) {
   // A box that changes what the command means has a sentence of its own.
@@ -30,7 +56,8 @@ async function confirmAction(form, button, body) {
   }
   if (form.dataset.preview !== undefined) {
     const response = await callApi(form, { ...body, dry_run: "true" });
-    number = counted({ ...response, count: response[form.dataset.preview] ?? 0 });
+    for (const name of ["selection", "before"]) if (response[name]) body[name] = JSON.stringify(response[name]);
+    number = counted({ ...response, count: countOf(form, response) + (response.left ?? 0) });
     action = fill(action, number);
     effect.prepend(make("b", {}, fill(words.matching, number)), " ");
     content.push(...previewOf(response, body));
@@ -42,32 +69,64 @@ async function confirmAction(form, button, body) {
     toast("");
   }
   const isDestructive = button.matches(".danger");
-  const yes = number ? make("button", { value: "yes", class: isDestructive ? "danger" : "" }, action) : "";
-  const no = isDestructive && yes ? fill(words.keep, number) : words.back;
+  const hasEffect = number || form.dataset.evenIfNone !== undefined;
+  if (!hasEffect) unsettledRequests.delete(form);
+  const yes = hasEffect ? make("button", { value: "yes", class: isDestructive ? "danger" : "" }, action) : "";
+  const no = isDestructive && number ? fill(words.keep, number) : words.back;
   const answer = await ask(fill(words.question, action), content, no, yes);
   typedReasons.set(form, reason.value);
   if (answer === "again") return confirmAction(form, button, body);
   const reasonText = textOf(reason);
   if (reasonText) body.reason = reasonText;
-  return answer === "yes" ? action : null;
+  else if (button.matches(".with-reason")) delete body.reason;
+  if (answer !== "yes") return null;
+  return form.dataset.preview === undefined ? { action } : { action, number };
 }
 
 /**
- * Repeats a bulk command while its response has a remainder or a cursor. Returns the last response and all refusals.
+ * Repeats a bulk command while its response has a remainder or a cursor. Returns the last response and the totals.
  * @param {HTMLFormElement} form
- * @param {RequestBody} body
+ * @param {ActionRequest} request
  */
-async function execute(form, body) {
+async function execute(form, request) {
+  const body = { ...request.body };
   const refused = [];
+  let changed = 0;
+  unsettledRequests.set(form, { ...request, sentAt: Date.now() });
   for (;;) {
-    const done = await callApi(form, body);
-    // The `items` of a batch are its counts.
-    if (Array.isArray(done.items)) refused.push(...done.items.filter((item) => item.outcome === "refused"));
-    if (Array.isArray(done.refused)) refused.push(...done.refused);
+    const done = await callApi(form, body, form.dataset.url, request.key).catch((error) => {
+      // The service has judged the request itself, so sending it again wouldn't help.
+      if ([409, 422].includes(error.details?.status)) unsettledRequests.delete(form);
+      throw error;
+    });
+    const count = countOf(form, done);
+    changed += count;
+    refused.push(...refusalsOf(done));
     if (done.next) body.after = JSON.stringify(done.next);
-    else if (!done.left || !(done.redriven ?? done.dismissed)) return { done, refused };
+    else if (!done.left || !count) {
+      unsettledRequests.delete(form);
+      return { done, changed, refused };
+    }
     if (done.left) toast(fill(words.left, done.left));
   }
+}
+
+/**
+ * Says what the responses say, which may be less than was confirmed.
+ * @param {HTMLFormElement} form
+ * @param {Confirmed} confirmed
+ * @param {number} changed
+ * @param {ApiObject[]} refused
+ */
+async function reportOutcome(form, { action, number }, changed, refused) {
+  const isShort = typeof number === "number" ? changed < number : number !== undefined && !changed;
+  if (!isShort && !refused.length) {
+    const done = number === undefined ? action : fill(form.dataset.confirm ?? "", changed);
+    return toast(form.dataset.started ?? `${done}: ${words.done}`);
+  }
+  const content = [make("p", {}, action, ": ", fill(words.changedCount, changed)), tableOf(refused)];
+  if (changed + refused.length < Number(number)) content.push(make("p", {}, words.changedMeanwhile));
+  await ask(changed ? words.partlyDone : words.nothingChanged, number === undefined ? content.slice(1) : content);
 }
 
 /** @param {string} secret */
@@ -81,19 +140,19 @@ function revealSecret(secret, title = words.once) {
  * @param {HTMLButtonElement} button
  */
 async function act(form, button) {
-  const body = bodyOf(form);
+  const request = requestOf(form);
+  const { body } = request;
   if (form.dataset.withChosen !== undefined && !main.querySelector("[data-chosen]:checked")) return toast(words.choose);
   const { onlyChanges: nothingChanged } = form.dataset;
-  // A field that was typed in ignores live updates until it's reset, and its old value would look like a change.
   const endEditing = () => (nothingChanged ? form.reset() : undefined);
   if (nothingChanged && !Object.keys(body).length) {
     endEditing();
     return toast(nothingChanged);
   }
-  const title = form.dataset.confirm ? await confirmAction(form, button, body) : button.textContent;
-  if (!title) return endEditing();
+  const confirmed = form.dataset.confirm ? await confirmAction(form, button, body) : { action: button.textContent };
+  if (!confirmed) return;
   if (form.dataset.uploading) toast(form.dataset.uploading);
-  const { done, refused } = await execute(form, body);
+  const { done, changed, refused } = await execute(form, request);
   typedReasons.delete(form);
   endEditing();
   if (form.dataset.reveal) await revealSecret(String(done[form.dataset.reveal]), form.dataset.revealTitle);
@@ -104,16 +163,16 @@ async function act(form, button) {
   const paragraphs = warnings.map((text) => make("p", {}, apiText(text)));
   // The confirmation of an upload has shown them, and the section of a verification will.
   const areShown = form.dataset.uploading || "checker_only" in done;
-  if (warnings.length && !areShown) await ask(`${title}: ${words.done}`, paragraphs);
+  if (warnings.length && !areShown) await ask(`${confirmed.action}: ${words.done}`, paragraphs);
   if (form.dataset.uploading) await compileChecker(form, done).then(() => toast(""));
   if (form.dataset.then) {
     // The tenant follows the id, if another one was named.
     const [place, query] = form.dataset.then.split("?");
-    return location.assign(`${place}${done.id ?? ""}${query ? `?${query}` : ""}`);
+    const id = place.endsWith("/") ? (done.id ?? "") : "";
+    return location.assign(`${place}${id}${query ? `?${query}` : ""}`);
   }
   if (form.dataset.stays !== undefined) return void form.dispatchEvent(new Event("acted", { bubbles: true }));
-  if (refused.length) await ask(words.refused, [tableOf(refused)]);
-  else toast(form.dataset.started ?? `${title}: ${words.done}`);
+  await reportOutcome(form, confirmed, changed, refused);
   await refresh();
 }
 
@@ -132,8 +191,8 @@ async function showFailure(error, form) {
     connect();
     if (document.body.dataset.form !== before) return toast(words.signedIn);
   }
-  // Beside a list of mistakes, the title only says that there are some.
-  const texts = [problems ? "" : title, detail].filter(Boolean);
+  // Beside a list of mistakes or the reason for a conflict, the title adds nothing.
+  const texts = [problems || type === "urn:judge-relay:not-now" ? "" : title, detail].filter(Boolean);
   const content = texts.map((text) => make("p", {}, apiText(text, form)));
   for (const { path, rule } of problems ?? []) content.push(make("p", {}, ...explainMistake(form, path, rule)));
   // A form may offer a link for a mistake that has certain words.

@@ -1,4 +1,4 @@
-// Which differences of a rejudge are applied. The ticks are remembered while the reader turns pages and changes filters.
+// Which differences of a rejudge are applied. All tabs share the ticks, whatever their page and filters.
 
 const TICKS_KEY = `ticks of ${location.pathname}`;
 const DIFFERENCE_FILTERS = ["change", "old_verdict", "new_verdict", "user_id", "problem_id", "language"];
@@ -7,7 +7,7 @@ const DIFFERENCE_FILTERS = ["change", "old_verdict", "new_verdict", "user_id", "
 
 /** @returns {Ticks} */
 function storedTicks() {
-  return JSON.parse(sessionStorage.getItem(TICKS_KEY) ?? '{"others": true, "rows": {}}');
+  return JSON.parse(localStorage.getItem(TICKS_KEY) ?? '{"others": true, "rows": {}}');
 }
 
 /**
@@ -19,7 +19,7 @@ function storeTicks(ids, isTicked, ticks = storedTicks()) {
     if (isTicked === ticks.others) delete ticks.rows[id];
     else ticks.rows[id] = isTicked;
   }
-  sessionStorage.setItem(TICKS_KEY, JSON.stringify(ticks));
+  localStorage.setItem(TICKS_KEY, JSON.stringify(ticks));
 }
 
 /** @type {Promise<unknown>} Ends when the header's box has reached the other pages. */
@@ -81,6 +81,8 @@ async function chosenDifferences(form, body) {
   const ticks = storedTicks();
   const isTicked = (/** @type {ApiObject} */ row) => ticks.rows[row.submission_id] ?? ticks.others;
   const exceptions = [...rows.filter((row) => isTicked(row) !== ticks.others), ...(ticks.others ? unfinished : [])];
+  // An earlier try may have added the other list.
+  delete body[ticks.others ? "only" : "except"];
   body[ticks.others ? "except" : "only"] = exceptions.map((row) => JSON.stringify(row.submission_id));
   if (items) body.leave_out_unfinished = "true";
 
@@ -112,6 +114,7 @@ async function chosenDifferences(form, body) {
     ([name, value]) => value && DIFFERENCE_FILTERS.includes(name),
   );
   const restore = () => {
+    if (main.querySelector("[data-decided]")) localStorage.removeItem(TICKS_KEY);
     const { others, rows } = storedTicks();
     for (const box of boxes()) box.checked = rows[box.value] ?? others;
     const states = filters.length ? boxes().map((box) => box.checked) : [others, ...Object.values(rows)];
@@ -138,5 +141,6 @@ async function chosenDifferences(form, body) {
     restore();
   });
   document.addEventListener("page-updated", restore);
+  addEventListener("storage", restore);
   restore();
 }

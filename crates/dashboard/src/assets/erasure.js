@@ -8,6 +8,17 @@ function tableOfScopes(scopes) {
 }
 
 /**
+ * What an erasure in one course or contest leaves.
+ * @param {HTMLFormElement} form
+ * @param {ApiObject} response
+ */
+function remainderOf(form, { other_submissions, other_scopes }) {
+  if (!other_submissions && !other_scopes.length) return [];
+  const text = fill(form.dataset.remains ?? "", other_submissions);
+  return [make("p", { class: "alarm" }, text), tableOfScopes(other_scopes)];
+}
+
+/**
  * @param {HTMLFormElement} form
  * @param {RequestBody} body
  */
@@ -29,6 +40,7 @@ async function confirmErasure(form, body) {
     valuesOf(form),
     tableOf([{ submissions, expired: expired || null, shadows_and_runs: shadows_and_runs || null }]),
     tableOfScopes(scopes),
+    ...remainderOf(form, preview),
     make("p", {}, apiText(warning ?? "")),
     ...others,
     make("label", {}, make("span", {}, fill(typeId, userId)), typed),
@@ -41,8 +53,10 @@ async function eraseUser(form) {
   const body = bodyOf(form);
   if (!(await confirmErasure(form, body))) return;
   const [status] = all(form, "p", "#erasure-status");
+  /** @type {ApiObject} */
+  let progress = {};
   try {
-    for (let progress = /** @type {ApiObject} */ ({}); !progress.finished; ) {
+    while (!progress.finished) {
       status.replaceChildren(form.dataset.started ?? "", " ", apiText(progress.warning ?? ""));
       await translateTexts(status);
       progress = await callApi(form, { ...body, confirm: "true" });
@@ -51,5 +65,10 @@ async function eraseUser(form) {
     status.replaceChildren();
   }
   await refresh();
-  toast(form.dataset.finished ?? "");
+  const { finished = "", finishedIn = "" } = form.dataset;
+  const scope = body.course_id ?? body.contest_id;
+  const outcome = scope ? fill(finishedIn, JSON.parse(String(scope))) : finished;
+  const remainder = remainderOf(form, progress);
+  if (remainder.length) await ask(outcome, remainder);
+  else toast(outcome);
 }

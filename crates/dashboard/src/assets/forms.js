@@ -20,7 +20,7 @@ function defaultOf(field) {
  * @param {Field} field
  */
 function textOf(field) {
-  if (field.form?.dataset.onlyChanges && field.value === (field.getAttribute("value") ?? "")) return undefined;
+  if (isUnedited(field)) return undefined;
   if (field.dataset.kind === "verbatim") return JSON.stringify(field.value);
   const value = field.value.trim() || defaultOf(field);
   if (value === "") return field.dataset.empty;
@@ -58,11 +58,15 @@ main.addEventListener("input", ({ target }) => {
 function bodyOf(form) {
   /** @type {RequestBody} */
   const body = {};
+  /** @type {RequestBody} */
+  const expected = {};
   const chosen = form.dataset.withChosen === undefined ? [] : all(main, "input", "[data-chosen]:checked");
   for (const field of /** @type {Field[]} */ ([...form.elements, ...chosen])) {
     if (!field.name || field.matches(":disabled, :is([type=checkbox], [type=radio]):not(:checked)")) continue;
     const text = textOf(field);
     if (text === undefined) continue;
+    const stored = field.closest("[data-stored]")?.getAttribute("data-stored");
+    if (stored) expected[field.name] = stored;
     const path = field.name.split(".");
     const name = path.pop() ?? "";
     let place = body;
@@ -74,7 +78,7 @@ function bodyOf(form) {
     const earlier = place[name];
     place[name] = items ? [...new Set([...(Array.isArray(earlier) ? earlier : []), ...items])] : text;
   }
-  return body;
+  return Object.keys(expected).length ? { ...body, expected } : body;
 }
 
 /**
@@ -96,6 +100,10 @@ class ApiError extends Error {
   }
 }
 
+function newIdempotencyKey() {
+  return crypto.getRandomValues(new Uint32Array(4)).join("-");
+}
+
 /**
  * The upload of a problem: its file is the body, its id ends the path, and its other fields are the query.
  * @param {HTMLFormElement} form
@@ -114,8 +122,7 @@ function uploadOf(form) {
  * @param {string | undefined} url
  * @returns {Promise<ApiObject>}
  */
-async function callApi(form, body, url = form.dataset.url) {
-  const key = crypto.getRandomValues(new Uint32Array(4)).join("-");
+async function callApi(form, body, url = form.dataset.url, key = newIdempotencyKey()) {
   const headers = new Headers({ "X-Judge-Relay-Form": document.body.dataset.form ?? "", "Idempotency-Key": key });
   const upload = form.dataset.uploading ? uploadOf(form) : undefined;
   if (body.dry_run) upload?.url.searchParams.set("dry_run", "true");
@@ -128,8 +135,11 @@ async function callApi(form, body, url = form.dataset.url) {
   });
   // The reader may have signed in on another tab.
   isSignedOut = response.status === 401;
-  // A proxy may answer with its own error page.
-  const answer = await response.json().catch(() => ({ title: `${response.status} ${response.statusText}` }));
+  if (response.status === 204) return {};
+  const answer = await response.json().catch(() => {
+    // The response was cut off, or a proxy has answered with its own error page.
+    throw new ApiError({ title: response.ok ? words.unreachable : `${response.status} ${response.statusText}` });
+  });
   if (!response.ok) throw new ApiError(answer);
   return answer;
 }

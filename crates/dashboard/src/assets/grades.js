@@ -37,13 +37,25 @@ function gradeBadge({ grade, solved, kept }, maximum, labels) {
 }
 
 /**
+ * The student's feedback, collapsed. Only a stored grading has the texts.
+ * @param {ApiObject} handIn
+ * @param {Record<string, string> | undefined} texts
+ * @param {Record<string, string>} labels
+ */
+function feedbackOf({ user_id }, texts, labels) {
+  if (!texts || !Object.hasOwn(texts, user_id)) return [];
+  const text = make("pre", { class: "code", lang: "en", translate: "no" }, texts[user_id]);
+  return [make("details", {}, make("summary", {}, labels.feedback), make("div", { class: "scroll capped" }, text))];
+}
+
+/**
  * Fills the table. A column that would be the same in every row is shown only once, above it.
  * @param {HTMLFormElement} form
  * @param {ApiObject} report
  * @param {Record<string, string>} labels
  * @param {(text: string) => string} translated
  */
-function showHandIns(form, { hand_ins, statistics }, labels, translated) {
+function showHandIns(form, { hand_ins, statistics, feedback }, labels, translated) {
   const [table] = all(main, "table", "#grades-table");
   const allNeedTeacher = hand_ins.length > 1 && hand_ins.every((/** @type {ApiObject} */ one) => one.needs_teacher);
   for (const one of hand_ins) {
@@ -51,7 +63,7 @@ function showHandIns(form, { hand_ins, statistics }, labels, translated) {
     const details = [pointsText(one.replaces), translated(one.status ?? ""), one.can_be_changed ?? "", remarks];
     const flag = one.needs_teacher && !allNeedTeacher ? [" ", make("span", { class: "badge warn" }, labels.check)] : [];
     const cells = [
-      make("td", {}, studentLink(form, one.student, one.submission_id), ...flag),
+      make("td", {}, studentLink(form, one.student, one.submission_id), ...flag, ...feedbackOf(one, feedback, labels)),
       make("td", {}, gradeBadge(one, statistics.maximum, labels)),
       ...details.map((text) => make("td", { class: "wide", translate: "no" }, text)),
     ];
@@ -134,7 +146,9 @@ function removeUnneeded(place, report) {
     [report.platform]: true,
     gradebook: report.column !== null,
     table: report.column === null,
+    stored: "graded_at" in report,
     outdated: report.outdated,
+    unproven: report.unproven,
     faulty: report.problem_warnings.length > 0,
     "unchecked-outputs": report.unchecked.expected_outputs,
     "unchecked-drivers": !report.unchecked.expected_outputs && report.unchecked.drivers.length > 0,
@@ -206,11 +220,6 @@ function showStatistics({ graded, solved, maximum, mean, histogram, failed_cases
   }
 }
 
-/** Whether a report is shown whose grades or feedback have not been downloaded. */
-function hasUnsavedReport() {
-  return main.querySelector("#grades [download]:not([data-saved])") !== null;
-}
-
 /**
  * @param {HTMLFormElement} form
  * @param {ApiObject} report
@@ -220,9 +229,6 @@ function hasUnsavedReport() {
 async function showGrades(form, report, scope, labels) {
   /** @type {ApiObject[]} */
   const handIns = report.hand_ins;
-  // During a rolling update, the report may come from an older replica.
-  for (const one of handIns) one.remarks ??= one.remark ? [one.remark] : [];
-  report.doubted_cases ??= [];
   // Unlike other messages, these quote the students' programs, in which no word means a field of the form.
   const texts = await translationsOf([
     ...handIns.flatMap((one) => [...one.remarks, one.status ?? ""]),
@@ -236,7 +242,7 @@ async function showGrades(form, report, scope, labels) {
   const toCheck = handIns.filter((one) => one.needs_teacher).length;
   setText(
     "grades-counts",
-    [platform, fill(labels.handIns, handIns.length), fill(labels.needTeacher, toCheck)].join(" · "),
+    [platform, fill(labels.handIns, handIns.length), fill(labels.needTeacher, toCheck)].filter(Boolean).join(" · "),
   );
   setText("grades-unchecked-drivers", fill(labels.uncheckedDrivers, report.unchecked.drivers.join(", ")));
   setText("grades-column", fill(labels.column, report.column));
@@ -254,10 +260,7 @@ async function showGrades(form, report, scope, labels) {
   const zip = Uint8Array.from(atob(report.feedback_zip), (character) => character.charCodeAt(0));
   grades.href = URL.createObjectURL(new Blob([report.grades_csv], { type: "text/csv" }));
   feedback.href = URL.createObjectURL(new Blob([zip], { type: "application/zip" }));
-  for (const link of [grades, feedback]) {
-    link.classList.toggle("plain", report.statistics.graded === 0);
-    link.addEventListener("click", () => link.toggleAttribute("data-saved", true));
-  }
+  for (const link of [grades, feedback]) link.classList.toggle("plain", report.statistics.graded === 0);
   place.dataset.scope = JSON.stringify(scope);
 
   removeUnneeded(place, report);

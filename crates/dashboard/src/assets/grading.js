@@ -8,6 +8,19 @@ const GRADING_SILENCE_MS = 60_000;
 const GRADING_SLOT_POLL_MS = 2000;
 const BUSY = "urn:judge-relay:busy";
 
+/** @type {Awaited<ReturnType<typeof gradingRequestOf>> | undefined} */
+let lastRequest;
+
+/**
+ * The list shows the problems' names, so a name that only one problem has is as good as its ID.
+ * @param {string} typed
+ */
+function problemIdOf(typed) {
+  const options = all(main, "option", ":is(#problems option)");
+  const named = options.filter((option) => option.label.toLowerCase() === typed.toLowerCase());
+  return named.length === 1 && !options.some((option) => option.value === typed) ? named[0].value : typed;
+}
+
 /**
  * The files are the body, the problem is in the path, and the other fields are the query.
  * @param {HTMLFormElement} form
@@ -17,7 +30,7 @@ async function gradingRequestOf(form, labels) {
   const url = new URL(form.dataset.url ?? "", location.href);
   const body = new FormData();
   const { problem_id, ...fields } = Object.fromEntries(new FormData(form));
-  const problem = String(problem_id).trim();
+  const problem = problemIdOf(String(problem_id).trim());
   url.pathname += `${encodeURIComponent(problem)}/gradings`;
   for (const [name, value] of Object.entries(fields)) {
     if (typeof value === "string") {
@@ -31,6 +44,7 @@ async function gradingRequestOf(form, labels) {
       body.set(name, value);
     }
   }
+  url.searchParams.set("keep_grades", String("keep_grades" in fields));
   const filter = url.searchParams.has("contest_id") ? "contest_id" : "course_id";
   return { url, body, scope: { problem_id: problem, [filter]: url.searchParams.get(filter) ?? "" } };
 }
@@ -138,27 +152,50 @@ async function gradeToEnd(form, request, bar, labels) {
 }
 
 /**
+ * Asks before a slip of the Shift key splits a class into two courses. A confirmed course joins the known ones.
+ * @param {string | undefined} course
+ * @param {Record<string, string>} labels
+ */
+async function confirmCourse(course, labels) {
+  const known = all(main, "option", ":is(#courses option)").map((option) => option.value);
+  if (!course || known.includes(course)) return true;
+  const similar = known.find((other) => other.toLowerCase() === course.toLowerCase());
+  const yes = make("button", { value: "yes" }, labels.createCourse);
+  if (similar && !(await ask(labels.similarCourse, [fill(labels.similarCourseHelp, similar)], words.back, yes))) {
+    return false;
+  }
+  document.getElementById("courses")?.append(make("option", { value: course }));
+  return true;
+}
+
+/**
  * @param {HTMLFormElement} form
  * @param {HTMLButtonElement} button
  */
 async function gradeHandIns(form, button) {
   /** @type {Record<string, string>} */
   const labels = JSON.parse(form.dataset.labels ?? "{}");
-  const request = await gradingRequestOf(form, labels);
+  const isStored = main.querySelector("#grades [name=fill]") !== null;
+  const isConfirming = button.name === "confirm";
+  if (button.name === "open" || button.name === "fill" || (isConfirming && isStored)) {
+    return showStoredGrading(form, button, labels);
+  }
+  // A confirmation is about the report's files, whatever has been entered into the form since.
+  const request = isConfirming && lastRequest ? lastRequest : await gradingRequestOf(form, labels);
+  if (isConfirming) {
+    request.url.searchParams.set("write_zeros", "true");
+    // A rejudge could extend it to a version that the teacher hasn't seen.
+    request.url.searchParams.delete("rejudge");
+  }
+  if (!(await confirmCourse(request.scope.course_id, labels))) return;
   const [place] = all(main, "div", "#grades");
   const isOfSameClass = place.dataset.scope === JSON.stringify(request.scope);
-  const file = all(form, "input", "[name=hand_ins]")[0].files?.[0];
-  const zip = `${file?.name} ${file?.size}`;
-  if ((!isOfSameClass || place.dataset.zip !== zip) && hasUnsavedReport()) {
-    const yes = make("button", { value: "yes" }, labels.grade);
-    if (!(await ask(labels.losing, [labels.losingHelp], words.back, yes))) return;
-  }
   // The button is part of a report, and must not rejudge a problem that was typed into the form afterwards.
   if (button.name === "rejudge" && isOfSameClass) request.url.searchParams.set("rejudge", "true");
+  lastRequest = request;
   const [bar] = all(form, "progress");
   const [status] = all(form, "p", "#grading-status");
   place.replaceChildren();
-  place.dataset.zip = zip;
   bar.removeAttribute("value");
   bar.hidden = false;
   const message = await gradeToEnd(form, request, bar, labels).finally(() => {
@@ -172,8 +209,16 @@ async function gradeHandIns(form, button) {
 // After a corrected problem, the report says which verdicts are outdated, and offers their rejudge.
 main.addEventListener("acted", () => all(main, "form", "#grading")[0]?.requestSubmit());
 
-if (document.getElementById("grading")) {
+for (const form of all(main, "form", "#grading")) {
+  const [course] = all(form, "input", "[name=course_id]");
+  const [contest] = all(form, "input", "[name=contest_id]");
+  // A stored grading fills in the contest without an input event. A click precedes every submit, even with Enter.
+  for (const type of ["input", "click"]) {
+    document.addEventListener(type, () => {
+      course.required = !contest.value.trim();
+    });
+  }
   addEventListener("beforeunload", (event) => {
-    if (hasUnsavedReport() || main.querySelector("#grading progress:not([hidden])")) event.preventDefault();
+    if (main.querySelector("#grading progress:not([hidden])")) event.preventDefault();
   });
 }

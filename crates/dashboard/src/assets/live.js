@@ -4,8 +4,8 @@
 const SILENCE_MS = 12_000;
 const POLL_MS = 5000;
 const COUNTS_POLL_MS = 15_000;
-const isLive = main.dataset.live !== undefined;
 
+let isLive = main.dataset.live !== undefined;
 let updatedAt = serverNow();
 /** @type {EventSource | null} */
 let events = null;
@@ -54,10 +54,24 @@ async function pollCounts() {
   updateCounts(parsePage(await response.then((answer) => answer.text()).catch(() => "")));
 }
 
+/**
+ * Handles an error page in place of an update. If the page's subject is gone, that replaces the content for good.
+ * @param {Element | null} failure
+ */
+function showUpdateFailure(failure) {
+  if (failure?.getAttribute("data-status") !== "404") {
+    return markOutdated(failure?.querySelector("h1")?.textContent ?? words.lost);
+  }
+  isLive = false;
+  disconnect();
+  main.replaceChildren(failure);
+  markCurrent();
+}
+
 /** @param {Element} fresh */
 function updatePage(fresh) {
-  const failure = fresh.querySelector("[data-status] h1");
-  if (failure) return markOutdated(failure.textContent);
+  const failure = fresh.querySelector("[data-status]:has(h1)");
+  if (failure) return showUpdateFailure(failure);
   markCurrent();
   updateCounts(fresh);
   prepareTables(fresh);
@@ -79,7 +93,7 @@ async function poll(url) {
       return text;
     }
     if (response.status === 401) askToSignIn();
-    else markOutdated(parsePage(text).querySelector("[data-status] h1")?.textContent ?? words.lost);
+    else showUpdateFailure(parsePage(text).querySelector("[data-status]:has(h1)"));
   } catch {
     markOutdated(words.lost);
   }

@@ -28,6 +28,15 @@ function isWithin(path, whole) {
 }
 
 /**
+ * What a message calls a field. A field that's only needed when a message asks for it comes into view.
+ * @param {Field} field
+ */
+function mention(field) {
+  if (field.matches("[data-unfolds]")) field.closest("details")?.setAttribute("open", "");
+  return fill(words.field, labelOf(field));
+}
+
+/**
  * Puts the labels of a form's fields in place of the command's options, such as `--keep-grades`.
  * @param {HTMLFormElement} form
  * @param {string} text
@@ -35,7 +44,7 @@ function isWithin(path, whole) {
 function withLabelsForFlags(form, text) {
   return text.replace(/--[a-z-]+/g, (flag) => {
     const field = labelledFields(form).find((field) => field.dataset.flag === flag);
-    return field ? fill(words.field, labelOf(field)) : flag;
+    return field ? mention(field) : flag;
   });
 }
 
@@ -63,7 +72,7 @@ function withFieldLabels(form, text) {
     const field = fields.find((field) => [name, `selection.${name}`].includes(field.name));
     // Without one of these signs, "name" or "points" is an ordinary word.
     if (!field || !(introduction || backtick || equals || name.includes("_"))) return whole;
-    return fill(words.field, labelOf(field)) + (equals ? " = " : "");
+    return mention(field) + (equals ? " = " : "");
   });
 }
 

@@ -13,6 +13,9 @@ function morph(old, fresh) {
   }
   // Only a script has its content.
   if (old.hasAttribute("data-kept") && old.id === fresh.id) return;
+  // An edited setting keeps the stored value that the reader saw, which is what a save expects.
+  const isSetting = old.hasAttribute("data-stored");
+  if (isSetting && fresh.hasAttribute("data-stored") && isEdited(old)) return;
   // A form that is being pressed or confirmed must never turn into another action.
   if (old.getAttribute("data-url") !== fresh.getAttribute("data-url")) return old.replaceWith(fresh);
   for (const name of new Set([...old.getAttributeNames(), ...fresh.getAttributeNames()])) {
@@ -23,6 +26,7 @@ function morph(old, fresh) {
     else old.setAttribute(name, value);
   }
   morphChildren(old, fresh);
+  if (isSetting) showStored(old);
 }
 
 /**

@@ -1,12 +1,17 @@
 // The command palette: pages, settings, the actions of the current page, problems, courses, contests and searches.
 
-/** @typedef {{text: string, group: string, run: () => void}} Command */
+/** @typedef {{text: string, group: string, run: () => void, verb?: string}} Command */
+// Only a destructive command has a `verb`.
 
 /** @returns {Command[]} */
 function pageCommands() {
-  const links = all(document, "a", "[data-command]").map((link) => ({
+  const controls = [
+    ...all(document, "a", "[data-command]"),
+    ...all(document, "button", ":is([data-command], [data-opens])"),
+  ];
+  const links = controls.map((link) => ({
     text: link.textContent,
-    group: link.dataset.command ?? "",
+    group: link.dataset.command ?? words.actions,
     run: () => link.click(),
   }));
   // Only actions that name their object and need no input. Each still asks for confirmation.
@@ -17,6 +22,7 @@ function pageCommands() {
       text: form.dataset.confirm ?? "",
       group: words.actions,
       run: () => form.requestSubmit(),
+      verb: form.querySelector("button.danger")?.textContent.toLowerCase().split(" ")[0],
     }));
   return [...links, ...forms];
 }
@@ -50,16 +56,18 @@ function matchingCommands(query, opener, places) {
   const found = pageCommands().filter(({ text, group }) => matches(`${text} ${group}`));
   found.sort((a, b) => Number(matches(b.text)) - Number(matches(a.text)));
   if (!query) return found;
-  found.push(...places);
+  // Someone who types only a problem's name doesn't want to delete it, so that must not be what Enter does.
+  const isUnasked = (/** @type {Command} */ { verb }) => verb !== undefined && !query.toLowerCase().includes(verb);
+  const commands = [...found.filter((command) => !isUnasked(command)), ...places];
   for (const [label, address] of [
     [words.paletteSubmissions, opener.href],
     [words.paletteAudit, opener.dataset.audit ?? ""],
   ]) {
     const url = new URL(address, location.href);
     url.searchParams.set("q", query);
-    found.push({ text: fill(label, query), group: words.search, run: () => location.assign(url) });
+    commands.push({ text: fill(label, query), group: words.search, run: () => location.assign(url) });
   }
-  return found;
+  return [...commands, ...found.filter(isUnasked)];
 }
 
 /** @param {HTMLAnchorElement} opener */

@@ -9,7 +9,7 @@ const ITEMS_SHOWN = 100;
  */
 function shownValue(name, value) {
   if (["from", "to"].includes(name) && Date.parse(value)) return formatTime(Date.parse(value));
-  const isOwn = /^(kind|state|verdict.*|outcome|reason|cause_class)$/.test(name);
+  const isOwn = /^(kind|state|verdict.*|outcome|reason|cause_class|how)$/.test(name);
   return isOwn && value ? apiText(value) : make("bdi", { translate: "no" }, value);
 }
 
@@ -63,13 +63,39 @@ function counted({ count, is_exact }) {
   return is_exact === false ? fill(words.about, count) : count;
 }
 
+/** @param {ApiObject} item */
+function isRefused(item) {
+  return ["refused", "not_found"].includes(item.outcome);
+}
+
+/**
+ * How many things a response has changed, or a dry run would change.
+ * @param {HTMLFormElement} form
+ * @param {ApiObject} response
+ * @returns {number}
+ */
+function countOf(form, response) {
+  // The `items` of a batch are its counts.
+  if (Array.isArray(response.items)) return response.items.filter((item) => !isRefused(item)).length;
+  return response.done ?? response[form.dataset.preview ?? ""] ?? 0;
+}
+
+/**
+ * @param {ApiObject} response
+ * @returns {ApiObject[]}
+ */
+function refusalsOf({ items, refused }) {
+  if (Array.isArray(items)) return items.filter(isRefused);
+  return Array.isArray(refused) ? refused.map(({ id, reason }) => ({ submission_id: id, reason })) : [];
+}
+
 /**
  * The conditions and values that a form sends, under their labels.
  * @param {HTMLFormElement} form
  */
 function valuesOf(form) {
-  const isListed =
-    ":is(input, select):not([type=checkbox], [type=radio], [data-kind=item], [type=hidden][data-default])";
+  const isUnlisted = "[type=checkbox], [type=radio], [data-kind=item], [name$='.ids'], [type=hidden][data-default]";
+  const isListed = `:is(input, select):not(${isUnlisted})`;
   const fields = /** @type {Field[]} */ ([...form.elements]).filter(
     (field) => field.matches(isListed) && textOf(field),
   );
@@ -87,6 +113,7 @@ function valuesOf(form) {
     );
   });
   for (const choices of all(form, "fieldset", ".choices")) {
+    if (isUnedited(choices)) continue;
     const chosen = all(choices, "input", ":checked").map((box) => box.labels?.[0].textContent);
     facts.push(fact(all(choices, "legend")[0].textContent, shownValue("", chosen.join(", ") || "–")));
   }
@@ -115,7 +142,11 @@ function queuedOf(queued, body) {
  * @param {RequestBody} body
  */
 function previewOf(response, body) {
-  const content = [tableOf(response.items ?? response.by), ...queuedOf(response.queued, body)];
+  // Only a refusal is worth a column.
+  const items = response.items?.map((/** @type {ApiObject} */ item) =>
+    isRefused(item) ? item : { ...item, outcome: null },
+  );
+  const content = [tableOf(items ?? response.by), ...queuedOf(response.queued, body)];
   if (response.examples?.length) content.push(make("p", {}, words.newest), tableOf(response.examples.map(inShort)));
   return content;
 }
@@ -146,5 +177,6 @@ function uploadPreviewOf(form, response) {
   const list = response.changed ? make("ul", { class: "problem-changes" }, ...lines) : form.dataset.unchanged;
   const options = response.kept_options.join(", ");
   const kept = options ? [make("p", {}, labels.kept_options, ": ", make("span", { translate: "no" }, options))] : [];
-  return [...warnings, ...kept, make("p", {}, list ?? "")];
+  const scoring = response.max_score == null ? [make("p", {}, labels.pass_fail)] : [];
+  return [...warnings, ...kept, ...scoring, make("p", {}, list ?? "")];
 }

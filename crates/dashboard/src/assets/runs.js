@@ -4,35 +4,38 @@ const RUN_POLL_MS = 1000;
 
 // A chosen file fills in the source, and its extension selects the language.
 main.addEventListener("change", async ({ target }) => {
-  if (!(target instanceof HTMLInputElement) || !target.matches("[data-source-file]")) return;
-  const file = target.files?.[0];
-  if (!file || !target.form) return;
+  if (!(target instanceof Element) || !target.matches("[data-source-file], [data-source-encoding]")) return;
+  const form = target.closest("form");
+  if (!form) return;
+  const [chooser] = all(form, "input", "[data-source-file]");
+  const [encoding] = all(form, "select", "[data-source-encoding]");
+  const file = chooser.files?.[0];
+  if (!file) return;
   const extension = file.name.split(".").pop() ?? "";
-  const options = all(target.form, "option", "[data-extensions]");
+  const options = all(form, "option", "[data-extensions]");
   const fitting = options.filter((option) => option.dataset.extensions?.split(" ").includes(extension));
   if (fitting.length && !fitting.some((option) => option.selected)) fitting[0].selected = true;
-  const [source] = all(target.form, "textarea", "[name=source]");
-  const text = await sourceText(file);
+  const [source] = all(form, "textarea", "[name=source]");
+  const bytes = await file.arrayBuffer();
+  const text = decoded(bytes, "utf-8") ?? decoded(bytes, encoding.value || "utf-8");
   source.value = text ?? (await file.text());
   source.dispatchEvent(new Event("input", { bubbles: true }));
-  if (text === null) await ask(file.name, [make("p", {}, target.dataset.notDecoded ?? "")]);
+  if (text !== null) return;
+  encoding.closest("[hidden]")?.removeAttribute("hidden");
+  await ask(file.name, [make("p", {}, chooser.dataset.notDecoded ?? "")]);
 });
 
 /**
- * Reads a file as UTF-8, or else in the encoding that a Python or Ruby comment declares. Returns null if neither works.
- * @param {File} file
+ * Returns null if the bytes aren't valid in the encoding.
+ * @param {ArrayBuffer} bytes
+ * @param {string} encoding
  */
-async function sourceText(file) {
-  const name = /^(?:.*\r?\n)?[ \t]*#.*?coding[:=][ \t]*([-\w]+)/.exec(await file.text())?.[1] ?? "";
-  const spellings = [name, name.replaceAll("_", "-"), name.replace(/[-_]/g, ""), name.replace(/^cp936$/i, "gbk")];
-  for (const label of ["utf-8", ...spellings]) {
-    try {
-      return new TextDecoder(label, { fatal: true }).decode(await file.arrayBuffer());
-    } catch {
-      // The browser doesn't know this spelling, or the file isn't in that encoding.
-    }
+function decoded(bytes, encoding) {
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch {
+    return null;
   }
-  return null;
 }
 
 /**

@@ -47,6 +47,9 @@ pub(crate) fn address(page: &str, place: &str) -> String {
 /// Sends a page, a picture or an example.
 pub(crate) async fn file(request: HttpRequest, path: web::Path<String>) -> HttpResponse {
     let page = crate::page_of(&request);
+    if path.is_empty() {
+        return crate::redirect(&address(page, INDEX));
+    }
     let Some(position) = position(&path) else { return crate::error_page(&request, page, &ApiError::NoSuchRoute) };
     let mut response = HttpResponse::Ok();
     let content_type = match path.rsplit('.').next() {

@@ -26,7 +26,11 @@ async fn read(context: &PageContext) -> Result<(Vec<RecordedAction>, SubmissionN
     let parameters = Parameters::of(&context.query).renaming("search", "q");
     let (conditions, Paging { after, limit }) = parameters.read::<(AuditQuery, Paging)>()?;
     let mut filter = conditions.filter(after);
-    filter.also_actions = context.preferences.originals_of(filter.search.as_deref().unwrap_or_default());
+    if let Some(search) = &filter.search {
+        filter.labels = context.preferences.wordings_with(search);
+        filter.labels.insert(DONE.to_owned(), context.preferences.word(DONE));
+        filter.labels.insert("refused".to_owned(), context.label(L::NotDone).to_owned());
+    }
     let mut rows =
         context.api.store(audit_log::list(&context.api.pool, &context.caller.tenant, &filter, limit + 1)).await?;
     let next = next_cursor(&mut rows, limit, |row| row.id);

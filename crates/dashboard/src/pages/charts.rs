@@ -13,7 +13,7 @@ use crate::chart::{Series, Timeline, Unit, marker_name};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{choice, duration, number, tenant_field, time, time_input, verbatim};
+use crate::parts::{choice, number, tenant_field, time, time_input, upper_bound, verbatim};
 
 /// The ranges that end now: the value of the parameter `span`, its label and its length.
 const RANGES: [(&str, L, TimeDelta); 6] = [
@@ -150,7 +150,7 @@ fn latency(context: &PageContext, timeline: &Timeline<'_>, title: L, stage: Stag
         h2 { (title) }
         dl.facts { @for (share, percentile) in [("50 %", whole.p50), ("95 %", whole.p95), ("99 %", whole.p99)] { div {
             dt { (context.named(L::Within, share)) }
-            dd { (percentile.map_or_else(|| "–".to_owned(), |percentile| duration(context.preferences, percentile.ms))) }
+            dd { (percentile.map_or_else(|| "–".to_owned(), |percentile| upper_bound(context.preferences, percentile))) }
         } } }
         (timeline.chart(context, title, Unit::Milliseconds, &series))
     } }
@@ -177,7 +177,7 @@ fn marker_table(context: &PageContext, markers: &[Marker]) -> Markup {
         div.scroll { table.cards {
             thead { tr { @for head in [L::When, L::What, L::ToWhat, L::Who] { th { (context.label(head)) } } } }
             tbody { @for marker in markers { tr data-key=(marker.at) {
-                @let subject = verbatim(marker.reason.as_ref().unwrap_or(&marker.subject));
+                @let subject = verbatim(&marker.name);
                 td { (time(context, marker.at)) }
                 td { (marker_name(context, marker.kind)) }
                 td { @if marker.kind == MarkerKind::Rejudge { a href=(context.to(&format!("rejudges/{}", marker.subject))) { (subject) } } @else { (subject) } }

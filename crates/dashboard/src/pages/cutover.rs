@@ -1,6 +1,5 @@
 //! The tenant's cutover rule, and how its shadow submissions compare with the old pipeline.
 
-use chrono::Timelike;
 use judge_relay_api::admin::cutover::ComparisonQuery;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::cursor_of;
@@ -11,7 +10,7 @@ use judge_relay_store::cutover::{self, CutoverRule};
 use judge_relay_store::reports::names::{self, NameKind, Names};
 use maud::{Markup, html};
 
-use super::scores;
+use super::{edit_form, scores};
 use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
@@ -83,35 +82,27 @@ fn rule_sheet(context: &PageContext, rule: &CutoverRule) -> Markup {
     }
 }
 
-/// Sends only what the operator has typed, so that an old page can't undo a rollback or a colleague's change.
+/// Sends only what the operator has typed, so that an old page can't undo a rollback or a colleague's change. The
+/// percentage starts empty, because typing the stored one confirms that a scheduled switch happens now.
 fn change_form(context: &PageContext, rule: &CutoverRule) -> Markup {
-    let zone = context.preferences.zone;
-    let from = rule.live_from.map(|from| {
-        let local = from.with_timezone(&zone);
-        // A browser leaves zero seconds out of the field's value, which would then look like a change.
-        local.format(if local.second() == 0 { "%Y-%m-%dT%H:%M" } else { "%Y-%m-%dT%H:%M:%S" }).to_string()
-    });
     html! {
         form.act.bar data-method="PATCH" data-url=(context.api("admin/cutover"))
             data-confirm=(context.label(L::CutoverChange)) data-ask=(context.label(L::CutoverChangeEffect))
             data-only-changes=(context.label(L::NothingToSave)) {
-            label.slim {
+            label.slim data-stored=(rule.percent) {
                 span { (context.label(L::CutoverPercent)) }
                 input type="number" name="percent" min="0" max="100" data-kind="number";
             }
-            label {
+            label data-stored {
                 span { (context.label(L::CutoverAddContests)) }
                 input name="add_contests" data-kind="list";
             }
-            label {
+            label data-stored {
                 span { (context.label(L::CutoverRemoveContests)) }
                 input name="remove_contests" data-kind="list";
             }
-            label.time {
-                span { (context.label(L::CutoverFrom)) " (" (verbatim(zone.name())) ")" }
-                input type="datetime-local" step="1" name="live_from" value=[from] data-kind="time" data-empty="null";
-            }
-            button { (context.label(L::Save)) }
+            (edit_form::time(context, "live_from", L::CutoverFrom, rule.live_from))
+            (edit_form::save(context, ""))
         }
     }
 }
@@ -132,6 +123,7 @@ fn agreement(context: &PageContext, found: &Comparison) -> Markup {
             (tile(L::Differences, number(counts.different + counts.parked), Some((L::CutoverParked, counts.parked))))
             (tile(L::CutoverOpen, number(counts.open), None))
             (tile(L::CutoverWithoutOld, number(counts.without_old_verdict), None))
+            @if counts.cancelled > 0 { (tile(L::Cancelled, number(counts.cancelled), None)) }
         }
         @if counts.rounded > 0 { p.quiet { (context.named(L::CutoverRounded, &number(counts.rounded))) } }
         @if counts.without_old_score > 0 {

@@ -8,6 +8,7 @@ use judge_relay_api::paging::{Paging, next_cursor};
 use judge_relay_store::operator::dead_letters::{self, DeadLetter, Group};
 use judge_relay_store::reports::names::{self, NameKind, Names};
 use maud::{Markup, html};
+use url::form_urlencoded::Serializer;
 
 use super::json;
 use super::submission::explanations;
@@ -191,7 +192,7 @@ fn group_row(context: &PageContext, group: &Group, problems: &Names) -> Markup {
 /// Redrives a group, or the selected rows if it `sends` nothing.
 fn redrive(context: &PageContext, sends: &[(&str, &str)], label: &str) -> Markup {
     html! {
-        form.act data-with-chosen[sends.is_empty()] data-url=(context.api("admin/dead-letters:redrive")) data-preview="matched"
+        form.act data-with-chosen[sends.is_empty()] data-url=(context.api("admin/dead-letters:redrive")) data-preview
             data-confirm=(context.label(L::RedriveDeadLetters)) data-ask=(context.label(L::RedriveAsks)) {
             @for (name, value) in sends { input type="hidden" name=(name) value=(value); }
             button { (label) }
@@ -202,7 +203,7 @@ fn redrive(context: &PageContext, sends: &[(&str, &str)], label: &str) -> Markup
 /// The same for a dismissal, which needs a reason.
 fn dismissal(context: &PageContext, sends: &[(&str, &str)], label: L) -> Markup {
     html! {
-        form.act.bar data-with-chosen[sends.is_empty()] data-url=(context.api("admin/dead-letters:dismiss")) data-preview="matched"
+        form.act.bar data-with-chosen[sends.is_empty()] data-url=(context.api("admin/dead-letters:dismiss")) data-preview
                     data-confirm=(context.label(L::DismissDeadLetters)) data-ask=(context.label(L::DismissAsks)) {
             @for (name, value) in sends {
                 input type="hidden" name=(name) value=(value) data-kind=[(*name == WITHOUT_PROBLEM).then_some("json")];
@@ -247,10 +248,17 @@ fn chosen(context: &PageContext, rows: &[DeadLetter]) -> Markup {
     html! { section.sheet.bar {
         @if rows.iter().any(|row| row.is_waited_for) {
             (redrive(context, &[], context.label(L::RedriveChosen)))
-            a href=(context.to("submissions?state=parked")) { (context.label(L::ChooseParkedToCancel)) }
+            a href=(parked_submissions(context)) { (context.label(L::ChooseParkedToCancel)) }
         }
         @if rows.iter().any(|row| row.resolved_at.is_none() && !row.is_waited_for) { (dismissal(context, &[], L::DismissChosen)) }
     } }
+}
+
+/// The address of the parked submissions that have this page's search and problem.
+fn parked_submissions(context: &PageContext) -> String {
+    let filters = [("state", "parked"), ("q", context.given("search")), ("problem_id", context.given("problem_id"))];
+    let given = filters.iter().filter(|(_, value)| !value.is_empty());
+    context.to(&format!("submissions?{}", Serializer::new(String::new()).extend_pairs(given).finish()))
 }
 
 /// The page of one dead letter.

@@ -7,6 +7,7 @@ use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::{Paging, next_cursor};
 use judge_relay_operations::operator::rejudge_batches;
 use judge_relay_protocol::states::{BatchState, ItemState};
+use judge_relay_store::operator::rejudge_batches::arrivals::Arrivals;
 use judge_relay_store::operator::rejudge_batches::differences::NO_VERDICT;
 use judge_relay_store::operator::rejudge_batches::items::{ALL, Item, ItemFilter};
 use maud::{Markup, html};
@@ -66,7 +67,7 @@ pub(super) async fn sheet(context: &PageContext, id: &str) -> Result<Sheet, ApiE
 pub(super) async fn section(context: &PageContext, batch: &BatchAnswer) -> Result<Markup, ApiError> {
     let (rows, next) = requested(context, batch.id).await?;
     let is_by_state = !context.given("state").is_empty();
-    if !is_by_state && changed(batch) == 0 && batch.repeat == 1 {
+    if !is_by_state && changed(batch) == 0 && left_out(batch) == 0 && batch.repeat == 1 {
         return Ok(html! {});
     }
     let has_boxes = !is_by_state && can_be_applied(batch) && context.may_operate();
@@ -238,8 +239,19 @@ pub(super) fn is_open(batch: &BatchAnswer) -> bool {
     batch.state.is_any_of(&[BatchState::Running, BatchState::Paused])
 }
 
+/// Whether a problem has changed since the comparison judged its submissions.
+pub(super) fn is_stale(batch: &BatchAnswer) -> bool {
+    batch.stale.as_ref().is_some_and(|problems| !problems.is_empty())
+}
+
+/// The submissions whose new verdict didn't take effect, and which the batch's changes therefore don't count.
+pub(super) const fn left_out(batch: &BatchAnswer) -> i64 {
+    if batch.shadow { batch.items.excluded + batch.items.overtaken } else { 0 }
+}
+
 fn can_be_applied(batch: &BatchAnswer) -> bool {
-    batch.shadow && batch.items.judged > 0 && (batch.state == BatchState::Compared || is_open(batch) && batch.selected)
+    let is_ready = batch.state == BatchState::Compared || is_open(batch) && batch.selected;
+    batch.shadow && batch.items.judged > 0 && is_ready && !is_stale(batch)
 }
 
 /// A sentence that describes the state of a shadow batch.
@@ -254,10 +266,15 @@ pub(super) fn shadow_state_label(batch: &BatchAnswer) -> L {
 }
 
 /// A sentence on the submissions that are newer than a comparison, if there are any.
-pub(super) fn arrived(context: &PageContext, batch: &BatchAnswer) -> Option<String> {
-    let arrived = batch.arrived.as_ref().filter(|arrived| arrived.count > 0)?;
-    let count = number(arrived.count);
-    Some(context.named(L::ArrivedMeanwhile, &if arrived.is_exact { count } else { context.named(L::About, &count) }))
+fn arrived(context: &PageContext, batch: &BatchAnswer) -> Option<String> {
+    too_late(context, batch.arrived.as_ref()?, L::ArrivedMeanwhile)
+}
+
+/// The sentence with the number of submissions that came too late for a batch, if there are any.
+pub(super) fn too_late(context: &PageContext, late: &Arrivals, sentence: L) -> Option<String> {
+    let count = number(late.count);
+    let count = if late.is_exact { count } else { context.named(L::About, &count) };
+    (late.count > 0).then(|| context.named(sentence, &count))
 }
 
 /// The apply and discard buttons. The script lists the ticked rows in the confirmation, and sends them along.

@@ -13,7 +13,8 @@ pub(super) fn form(context: &PageContext) -> Markup {
         form.act.stack #erasure data-url=(context.api("admin/users:erase")) data-confirm=(context.label(L::EraseConfirm))
             data-ask=(context.label(L::EraseEffect)) data-type-id=(context.label(L::EraseTypeId))
             data-not-found=(context.label(L::EraseFoundNothing)) data-similar=(context.label(L::EraseSimilarUsers))
-            data-started=(context.label(L::EraseIsRunning)) data-finished=(context.label(L::EraseIsFinished)) {
+            data-started=(context.label(L::EraseIsRunning)) data-finished=(context.label(L::EraseIsFinished))
+            data-finished-in=(context.label(L::EraseIsFinishedIn)) data-remains=(context.label(L::EraseLeavesOthers)) {
             p.quiet { (context.label(L::EraseHelp)) }
             div.bar {
                 label {

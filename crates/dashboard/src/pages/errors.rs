@@ -10,7 +10,7 @@ use super::{
     audit, charts, cutover, dead_letters, decoded_segments, outbox, problems, quarantine, results, submissions,
     webhook_deliveries,
 };
-use crate::context::{PageContext, in_time, root};
+use crate::context::{PageContext, in_time};
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::manual::with_links;
@@ -25,7 +25,7 @@ pub(crate) async fn refusal(context: &PageContext, error: &ApiError) -> Page {
         }
         _ => {
             let title = context.preferences.message(&error.problem_details().title);
-            Page::still(title, problem(&context.preferences, &context.page, error))
+            Page::still(title, problem(&context.preferences, &context.page, &context.to(""), error))
         }
     };
     Page { status: error.status(), ..page }
@@ -68,8 +68,8 @@ fn wrong_filters(context: &PageContext, mistakes: &[InvalidField]) -> Markup {
     }
 }
 
-/// Shows an API error with advice.
-pub(crate) fn problem(preferences: &Preferences, page: &str, error: &ApiError) -> Markup {
+/// Shows an API error with advice, and a link to the `overview`.
+pub(crate) fn problem(preferences: &Preferences, page: &str, overview: &str, error: &ApiError) -> Markup {
     let details = error.problem_details();
     html! {
         section.sheet role="alert" data-status=(details.status) {
@@ -83,7 +83,10 @@ pub(crate) fn problem(preferences: &Preferences, page: &str, error: &ApiError) -
             @if !details.problems.is_empty() {
                 ul { @for problem in &details.problems { li { span.code { (problem.path) } " " (with_links(page, &preferences.message(&problem.rule))) } } }
             }
-            p { a href="" { (preferences.label(L::TryAgain)) } " · " a href=(root(page)) { (preferences.label(L::Overview)) } }
+            p {
+                a href="" { (preferences.label(L::TryAgain)) } " · "
+                a href=(overview) { (preferences.label(L::Overview)) }
+            }
         }
     }
 }

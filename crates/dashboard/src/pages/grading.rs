@@ -1,29 +1,35 @@
 //! The page that grades a learning platform's download. `grading.js` sends its form, and shows the progress.
 
+use std::collections::BTreeSet;
+
 use judge_relay_api::auth::Permission;
 use judge_relay_api::error::ApiError;
+use judge_relay_grading_operations::stored::{self, GradingSummary};
 use judge_relay_operations::problems::report;
 use judge_relay_store::reports::names::NameKind;
 use maud::{Markup, html};
 use serde_json::Value;
 
-use super::grading_report;
-use crate::chooser;
+use super::{encoding_choice, grading_report};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
+use crate::{chooser, parts};
 
 /// The id of any further problem can be typed.
 const PROBLEMS_OFFERED: i64 = 200;
 const PLATFORMS: [&str; 3] = ["Moodle", "Canvas", "Blackboard"];
-const BOXES: [(&str, L); 3] =
-    [("scale", L::ScaleGrades), ("keep_grades", L::KeepGrades), ("write_zeros", L::WriteZeros)];
+const BOXES: [(&str, L); 2] = [("scale", L::ScaleGrades), ("keep_grades", L::KeepGrades)];
 const PATTERN_EXAMPLE: &str = r"(?<user>[^/]+?)_\d+_assignsubmission_file.*/median\.py";
 
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     context.caller.must(Permission::Operate)?;
     let problems = report::list(context.api.session(&context.caller), "", None, PROBLEMS_OFFERED).await?.items;
+    let gradings = stored::list(context.api.session(&context.caller), None, None).await?;
     let scopes = chooser::scopes(context).await;
+    // The scopes are cached, so they may be missing a course that has just been graded.
+    let mut courses = BTreeSet::from_iter(scopes.courses.iter().map(|course| course.id.as_str()));
+    courses.extend(gradings.iter().filter_map(|grading| grading.course_id.as_deref()));
     let body = html! {
         div.lead { div { h1 { (context.label(L::Grading)) } p.quiet { (context.label(L::GradingHelp)) } } }
         @if problems.is_empty() {
@@ -31,8 +37,9 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         }
         (form(context))
         datalist #problems { @for one in &problems { option value=(one.problem_id) label=[&one.name] {} } }
-        datalist #courses { @for course in &scopes.courses { option value=(course.id) {} } }
+        datalist #courses { @for course in &courses { option value=(course) {} } }
         div.stack #grades tabindex="-1" data-kept {}
+        @if !gradings.is_empty() { (stored_gradings(context, &gradings)) }
         template #grades-template { (grading_report::template(context)) }
     };
     Ok(Page::still(context.label(L::Grading), body))
@@ -49,7 +56,7 @@ fn form(context: &PageContext) -> Markup {
             }
             label {
                 span { (context.label(L::Course)) }
-                input name="course_id" list="courses" maxlength="128" autocomplete="off"
+                input name="course_id" list="courses" required maxlength="128" autocomplete="off"
                     placeholder=(context.label(L::GradingCourseHint));
             }
             label {
@@ -66,7 +73,7 @@ fn form(context: &PageContext) -> Markup {
         }
         @for (name, label) in BOXES {
             label.check {
-                input type="checkbox" name=(name) value="true" data-flag=(flag(name));
+                input type="checkbox" name=(name) value="true" checked[name == "keep_grades"] data-flag=(flag(name));
                 span { (context.label(label)) }
             }
         }
@@ -77,6 +84,32 @@ fn form(context: &PageContext) -> Markup {
         div { button { (context.label(L::GradeHandIns)) } }
         progress hidden aria-labelledby="grading-status" {}
         p #grading-status role="status" {}
+    } }
+}
+
+/// Each button belongs to the form, which shows the progress and any error.
+fn stored_gradings(context: &PageContext, gradings: &[GradingSummary]) -> Markup {
+    html! { section.sheet.stack #gradings {
+        h2 { (context.label(L::StoredGradings)) }
+        div.scroll { table.cards {
+            thead { tr {
+                th { (context.label(L::Problem)) }
+                th { (context.label(L::CourseOrContest)) }
+                th.number { (context.label(L::HandIns)) }
+                th { (context.label(L::LastGraded)) }
+                th { (context.label(L::GradingReport)) }
+            } }
+            tbody { @for one in gradings { tr {
+                td { bdi translate="no" { (one.problem_id) } }
+                td { bdi translate="no" { (one.course_id.as_ref().or(one.contest_id.as_ref()).map_or("", |id| id)) } }
+                td.number { (one.hand_ins) }
+                td { (parts::time(context, one.graded_at)) }
+                td {
+                    button.plain form="grading" name="open" formnovalidate data-problem=(one.problem_id)
+                        data-course=[&one.course_id] data-contest=[&one.contest_id] { (context.label(L::OpenGrading)) }
+                }
+            } } }
+        } }
     } }
 }
 
@@ -93,6 +126,7 @@ fn advanced_options(context: &PageContext) -> Markup {
             } }
             (text_field(context, "language", L::ProgramLanguage, html! { (context.label(L::GradingLanguageHelp)) }))
             (text_field(context, "options", L::GradingLanguageOptions, html! { code { "version=c++20,o2=false" } }))
+            (encoding_choice::field(context, false))
             (chooser::field(context, "contest_id", NameKind::Contest))
         }
     } }
@@ -113,6 +147,9 @@ fn flag(name: &str) -> String {
 
 fn script_labels(context: &PageContext) -> String {
     let labels = [
+        ("similarCourse", L::SimilarCourse),
+        ("similarCourseHelp", L::SimilarCourseHelp),
+        ("createCourse", L::CreateCourse),
         ("sending", L::GradingSends),
         ("judging", L::GradingJudges),
         ("waiting", L::GradingWaits),
@@ -127,9 +164,8 @@ fn script_labels(context: &PageContext) -> String {
         ("handIns", L::HandInCount),
         ("needTeacher", L::HandInsToCheck),
         ("version", L::Version),
-        ("losing", L::ReportWillBeLost),
-        ("losingHelp", L::ReportWillBeLostHelp),
-        ("grade", L::GradeHandIns),
+        ("feedback", L::StudentsFeedback),
+        ("needsGradebook", L::FillingNeedsGradebook),
         ("column", L::GradesAreInColumn),
         ("solved", L::GradeSolved),
         ("unsolved", L::GradeUnsolved),

@@ -19,6 +19,9 @@ fn summary(context: &PageContext) -> Markup {
             div.stack #grades-doubted {}
             p { (context.label(L::HowToCorrect)) }
             (problem_form::correction(context))
+            div.bar data-if="unproven" {
+                button.plain form="grading" name="confirm" formnovalidate { (context.label(L::ConfirmProblem)) }
+            }
         }
         div.stack.grades-alarm data-if="outdated" {
             p { (context.label(L::GradesAreOutdated)) }
@@ -63,7 +66,10 @@ fn statistics(context: &PageContext) -> Markup {
 fn downloads(context: &PageContext) -> Markup {
     html! { section.sheet.stack {
         ul #grades-warnings data-if="warnings" {}
-        p data-if="grades" { (context.label(L::ReportIsNotKept)) }
+        div.bar data-if="stored" {
+            button.plain form="grading" name="fill" formnovalidate { (context.label(L::FillGradebook)) }
+            span.quiet { (context.label(L::FillGradebookHelp)) }
+        }
         div.pair {
             div {
                 p { a.button download="grades.csv" { (context.label(L::DownloadGrades)) } }

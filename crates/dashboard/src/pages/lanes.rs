@@ -4,7 +4,9 @@ use judge_relay_api::error::ApiError;
 use judge_relay_store::delivery::lanes as store;
 use judge_relay_store::delivery::lanes::{LaneReport, WEIGHT_MAX};
 use maud::{Markup, html};
+use serde_json::json;
 
+use super::edit_form;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
@@ -13,10 +15,12 @@ use crate::parts::{Button, header, number, time, verbatim, with_code};
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let lanes = context.api.store(store::report(&context.api.pool)).await?;
+    let global_cap = context.api.store(store::global_cap(&context.api.pool, context.api.in_flight_cap)).await?;
     let body = html! {
         (header(context, L::Lanes, L::LanesHelp, &html! {}))
         @if context.may_operate() && !context.may_control() { p.quiet { (with_code(context.label(L::NeedsSharedControls))) } }
         section.sheet.bare { (table(context, &lanes, context.may_control(), true)) }
+        p.quiet { (context.named(L::GlobalCapIs, &global_cap.to_string())) }
     };
     Ok(Page::live(context.label(L::Lanes), body))
 }
@@ -60,23 +64,25 @@ fn switch(context: &PageContext, lane: &LaneReport) -> Markup {
 /// A form can't span cells, so its fields refer to it by its ID.
 fn settings(context: &PageContext, lane: &LaneReport, is_editable: bool) -> Markup {
     let form = format!("lane-{}", lane.name);
+    // A field is required unless `empty` says what clearing it means.
     let cell = |label, name, value: Option<i32>, min, max: Option<i32>, empty: Option<&str>| {
         html! { td.number {
-            @if is_editable { label {
+            @if is_editable { label data-stored=(json!(value)) {
                 span.skip { (context.label(label)) }
-                input type="number" form=(form) name=(name) value=[value] min=(min) max=[max] placeholder="–" data-kind="number" data-empty=[empty];
+                input type="number" form=(form) name=(name) value=[value] min=(min) max=[max] placeholder="–"
+                    required[empty.is_none()] data-kind="number" data-empty=[empty];
             } } @else { (value.map_or_else(|| "–".to_owned(), number)) }
         } }
     };
     html! {
         (cell(L::Weight, "weight", Some(lane.weight), 1, Some(WEIGHT_MAX), None))
         (cell(L::Cap, "in_flight_cap", lane.in_flight_cap, 1, None, Some("null")))
-        (cell(L::Reserve, "reserve", Some(lane.reserve), 0, None, None))
+        (cell(L::Reserve, "reserve", Some(lane.reserve), 0, None, Some("0")))
         @if is_editable { td {
             form.act id=(form) data-method="PATCH" data-url=(context.api(&format!("admin/lanes/{}", lane.name)))
                 data-confirm=(context.named(L::ChangeLane, &lane.name)) data-ask=(context.label(L::ChangeLaneAsks))
                 data-only-changes=(context.label(L::NothingToSave)) {
-                button.plain { (context.label(L::Save)) }
+                (edit_form::save(context, "plain"))
             }
         } }
     }

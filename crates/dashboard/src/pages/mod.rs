@@ -6,6 +6,9 @@ mod charts;
 mod cutover;
 mod dead_letters;
 mod differences;
+mod disqualifications;
+mod edit_form;
+mod encoding_choice;
 mod erasure;
 mod errors;
 mod grading;
@@ -76,6 +79,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         ["quarantine", id] => quarantine::row(context, id).await,
         ["rejudges"] => rejudges::page(context).await,
         ["rejudges", id] => rejudges::batch(context, id).await,
+        ["disqualifications"] => disqualifications::page(context).await,
         ["replays"] => replays::page(context).await,
         ["replays", id] => replays::replay(context, id).await,
         ["lanes"] => lanes::page(context).await,

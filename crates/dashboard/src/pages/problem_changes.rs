@@ -40,7 +40,8 @@ pub(super) fn list(context: &PageContext, changes: &[Change], files: &[ChangedFi
 pub(super) fn labels(context: &PageContext) -> String {
     let kinds = Kind::ALL.map(|kind| (kind.as_str(), kind_label(kind)));
     let subjects = Subject::ALL.map(|subject| (subject.as_str(), subject_label(subject)));
-    let words = kinds.into_iter().chain(subjects).chain([("kept_options", L::UploadKeptOptions)]);
+    let others = [("kept_options", L::UploadKeptOptions), ("pass_fail", L::UploadIsPassFail)];
+    let words = kinds.into_iter().chain(subjects).chain(others);
     words.map(|(word, label)| (word, context.label(label))).collect::<Value>().to_string()
 }
 
@@ -82,6 +83,7 @@ const fn subject_label(subject: Subject) -> L {
         Subject::IncludeInRuns => L::ProblemIncludeInRuns,
         Subject::FullFeedback => L::ProblemFullFeedback,
         Subject::CheckerPoints => L::ProblemCheckerPoints,
+        Subject::ScoreMode => L::ScoreMode,
         Subject::Open => L::ProblemIsOpen,
         Subject::GroupPoints => L::PointsOfGroup,
         Subject::GroupRule => L::RuleOfGroup,

@@ -2,8 +2,9 @@
 
 use std::ops::RangeInclusive;
 
+use judge_relay_judging::problem::scoring::ScoreMode;
 use judge_relay_judging::problem::{CheckerPoints, Convention, Layout, MEMORY_MIB, OUTPUT_MIB, Policy, TIME_MS};
-use judge_relay_operations::problems::previous_options::{self, OptionMap};
+use judge_relay_operations::problems::previous_options::{OptionMap, option_text};
 use judge_relay_operations::problems::report::ProblemVersion;
 use judge_relay_store::reports::names::NameKind;
 use maud::{Markup, html};
@@ -12,15 +13,22 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
-use crate::pages::problem_changes;
-use crate::parts::on_demand;
+use crate::pages::{encoding_choice, problem_changes, scores};
+use crate::parts::{on_demand, verbatim};
+
+const TIME_FACTORS_EXAMPLE: &str = "java=2,python=3";
 
 /// The form for the next version of this problem, or for any problem. Only operators see it. The script sends its file
 /// as the body, and its other fields in the URL.
-pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &OptionMap) -> Markup {
-    let fields = Fields { context, values };
+///
+/// The `current` options are only listed. In the fields, they'd count as given, and so could override a rejection.
+pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, current: Option<&OptionMap>) -> Markup {
+    let fields = Fields { context };
+    let current = Vec::from_iter(current.into_iter().flatten().map(|(name, value)| option_text(name, value)));
+    let keep = if problem_id.is_some() { L::UploadKeepOwnOptions } else { L::UploadKeepOptions };
     let policies = [(Policy::All.as_str(), L::All), (Policy::Fuse.as_str(), L::ProblemPolicyFuse)];
     let comparisons = [("heng", L::ComparesLines), ("icpc", L::ComparesTokens), ("cms", L::ComparesTokensByLine)];
+    let score_modes = ScoreMode::ALL.map(|mode| (mode.as_str(), scores::mode_label(mode)));
     let units = CheckerPoints::ALL.map(CheckerPoints::as_str);
     let form = html! {
         form.act.stack data-method="PUT" data-url=(context.api("admin/problems/")) data-then=(context.to("problems/"))
@@ -28,6 +36,7 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
             data-uploading=(context.label(L::UploadRuns)) data-unchanged=(context.label(L::UploadChangedNothing))
             data-labels=(problem_changes::labels(context)) {
             p.quiet { (context.label(L::UploadHelp)) }
+            p.quiet { (context.label(L::UploadSolutionsHelp)) }
             template data-advice-on="download of hand-ins" {
                 p { a.button href=(context.to("grading")) { (context.label(L::GradeHandIns)) } }
             }
@@ -39,39 +48,40 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
                 @if let Some(id) = problem_id { input type="hidden" name="problem_id" value=(id); } @else {
                     (chooser::often_new(context, "problem_id", NameKind::Problem))
                 }
-                (fields.text("name", L::Name, ""))
-                (fields.text("points", L::ScorePoints, "10"))
+                (fields.text("name", L::Name, None))
+                (fields.example("points", L::ScorePoints, "10"))
                 (fields.limits())
-                (fields.text("time_factors", L::ProblemTimeFactors, "java=2,python=3"))
+                (fields.example("time_factors", L::ProblemTimeFactors, TIME_FACTORS_EXAMPLE))
             }
-            // A problem's own form shows its options, so an emptied field drops one. A checked box overrides this.
+            // The checked box overrides this.
             input type="hidden" name="keep_options" value="false" data-default="false";
-            @if problem_id.is_none() {
-                label.check {
-                    input type="checkbox" name="keep_options" value="true" checked;
-                    span { (context.label(L::UploadKeepOptions)) }
-                }
+            label.check {
+                input type="checkbox" name="keep_options" value="true" checked;
+                span { (context.label(keep)) }
             }
-            details open[!values.is_empty()] {
+            @if !current.is_empty() {
+                p.quiet { (context.label(L::UploadCurrentOptions)) ": " (verbatim(&current.join(", "))) }
+            }
+            details {
                 summary { (context.label(L::UploadMoreOptions)) }
-                div.stack {
-                    div.grid {
-                        (fields.text("samples", L::ProblemSamples, "1,2,small/*"))
-                        (fields.labeled_choice("comparison", L::ProblemComparison, &comparisons))
-                        (fields.text("arguments", L::ProblemArguments, "float_tolerance 1e-6"))
-                        (fields.text("checker", L::ProblemChecker, context.label(L::ProblemPathInZip)))
-                        (fields.text("interactor", L::ProblemInteractor, context.label(L::ProblemPathInZip)))
-                        (fields.choice("convention", L::ProblemConvention, &Convention::ALL.map(Convention::as_str)))
-                        (fields.choice("checker_points", L::ProblemCheckerPoints, &units))
-                        (fields.text("languages", L::ProblemLanguages, "c,cpp"))
-                        (fields.text("submission_name", L::ProblemSubmissionName, "solution"))
-                        (fields.choice("include_in_runs", L::ProblemIncludeInRuns, &["true", "false"]))
-                        (fields.choice("layout", L::UploadLayout, &Layout::ALL.map(Layout::as_str)))
-                        (fields.labeled_choice("policy", L::ProblemPolicy, &policies))
-                    }
-                    (fields.check("open", L::ProblemIsOpen))
-                    (fields.check("keep_bytes", L::UploadKeepBytes))
-                    (fields.check("ignore_interactor_file", L::UploadIgnoreInteractorFile))
+                div.grid {
+                    (fields.example("samples", L::ProblemSamples, "1,2,small/*"))
+                    (fields.labeled_choice("comparison", L::ProblemComparison, &comparisons))
+                    (fields.example("arguments", L::ProblemArguments, "float_tolerance 1e-6"))
+                    (fields.text("checker", L::ProblemChecker, Some(context.label(L::ProblemPathInZip))))
+                    (fields.text("interactor", L::ProblemInteractor, Some(context.label(L::ProblemPathInZip))))
+                    (fields.choice("convention", L::ProblemConvention, &Convention::ALL.map(Convention::as_str)))
+                    (fields.choice("checker_points", L::ProblemCheckerPoints, &units))
+                    (fields.labeled_choice("score_mode", L::ScoreMode, &score_modes))
+                    (fields.example("languages", L::ProblemLanguages, "c,cpp"))
+                    (fields.example("submission_name", L::ProblemSubmissionName, "solution"))
+                    (fields.switch("include_in_runs", L::ProblemIncludeInRuns))
+                    (fields.choice("layout", L::UploadLayout, &Layout::ALL.map(Layout::as_str)))
+                    (fields.labeled_choice("policy", L::ProblemPolicy, &policies))
+                    (encoding_choice::field(context, true))
+                    (fields.switch("open", L::ProblemIsOpen))
+                    (fields.switch("keep_bytes", L::UploadKeepBytes))
+                    (fields.switch("ignore_interactor_file", L::UploadIgnoreInteractorFile))
                 }
             }
             div { button { (context.label(L::UploadButton)) } }
@@ -83,7 +93,7 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
 /// The form for a corrected version, which keeps the problem's options and leaves the page as it is. A script fills in
 /// the problem's id.
 pub(super) fn correction(context: &PageContext) -> Markup {
-    let fields = Fields { context, values: &OptionMap::new() };
+    let fields = Fields { context };
     html! {
         form.act.bar #correction data-method="PUT" data-url=(context.api("admin/problems/")) data-stays
             data-confirm=(context.label(L::UploadConfirm)) data-ask=(context.label(L::CorrectionEffect))
@@ -102,19 +112,21 @@ pub(super) fn correction(context: &PageContext) -> Markup {
 
 /// The form that changes the limits. Its numbers start empty, so that only those that are typed become options.
 pub(super) fn limits(context: &PageContext, current: &ProblemVersion) -> Markup {
-    let fields = Fields { context, values: &OptionMap::new() };
+    let fields = Fields { context };
     let has_factors = !current.time_factors.is_empty();
     html! { details.sheet #limits {
         summary { (context.label(L::ProblemSetLimits)) }
         form.act.stack data-method="PATCH" data-url=(route(context, current, "")) data-then=(context.to("problems/"))
             data-confirm=(context.label(L::ProblemSetLimits)) data-ask=(context.label(L::UploadEffect))
-            data-unchanged=(context.label(L::UploadChangedNothing)) {
+            data-unchanged=(context.label(L::UploadChangedNothing))
+            data-only-changes=(context.label(L::NothingToSave)) {
             p.quiet { (context.label(L::ProblemSetLimitsHelp)) }
             div.grid {
                 (fields.limits())
-                label {
+                label data-stored {
                     span { (context.label(L::ProblemTimeFactors)) }
-                    input name="time_factors" value=(current.time_factors_text()) placeholder="java=2,python=3"
+                    input name="time_factors" value=(current.time_factors_text())
+                        placeholder=(context.named(L::ForExample, TIME_FACTORS_EXAMPLE))
                         data-empty=[has_factors.then_some(r#""""#)] autocomplete="off" translate="no";
                 }
             }
@@ -150,17 +162,12 @@ pub(super) fn route(context: &PageContext, version: &ProblemVersion, rest: &str)
     context.api(&format!("admin/problems/{}{rest}", utf8_percent_encode(&version.problem_id, NON_ALPHANUMERIC)))
 }
 
-/// Fields that start with the values of these options.
+/// Fields for options. They start empty, which leaves an option out.
 struct Fields<'a> {
     context: &'a PageContext,
-    values: &'a OptionMap,
 }
 
 impl Fields<'_> {
-    fn value(&self, name: &str) -> String {
-        self.values.get(name).map(previous_options::text).unwrap_or_default()
-    }
-
     fn limits(&self) -> Markup {
         html! {
             (self.number("time_limit_ms", L::ProblemTimeLimit, TIME_MS))
@@ -172,38 +179,38 @@ impl Fields<'_> {
     fn number(&self, name: &str, label: L, range: RangeInclusive<u32>) -> Markup {
         html! { label {
             span { (self.context.label(label)) }
-            input type="number" name=(name) value=(self.value(name)) min=(range.start()) max=(range.end())
-                data-kind="number";
+            input type="number" name=(name) min=(range.start()) max=(range.end()) data-kind="number";
         } }
     }
 
-    fn text(&self, name: &str, label: L, example: &str) -> Markup {
+    /// A bare example would look like a default.
+    fn example(&self, name: &str, label: L, example: &str) -> Markup {
+        self.text(name, label, Some(&self.context.named(L::ForExample, example)))
+    }
+
+    fn text(&self, name: &str, label: L, hint: Option<&str>) -> Markup {
         html! { label {
             span { (self.context.label(label)) }
-            input name=(name) value=(self.value(name)) placeholder=(example) autocomplete="off" translate="no";
+            input name=(name) placeholder=[hint] autocomplete="off" translate="no";
         } }
     }
 
     fn choice(&self, name: &str, label: L, words: &[&str]) -> Markup {
         html! { label { span { (self.context.label(label)) } select name=(name) translate="no" {
             option value="" { "–" }
-            @for word in words { option value=(word) selected[self.value(name) == *word] { (word) } }
+            @for word in words { option value=(word) { (word) } }
         } } }
     }
 
     fn labeled_choice(&self, name: &str, label: L, options: &[(&str, L)]) -> Markup {
         html! { label { span { (self.context.label(label)) } select name=(name) {
             option value="" { "–" }
-            @for (word, label) in options {
-                option value=(word) selected[self.value(name) == *word] { (self.context.label(*label)) }
-            }
+            @for (word, label) in options { option value=(word) { (self.context.label(*label)) } }
         } } }
     }
 
-    fn check(&self, name: &str, label: L) -> Markup {
-        html! { label.check {
-            input type="checkbox" name=(name) value="true" checked[self.value(name) == "true"];
-            span { (self.context.label(label)) }
-        } }
+    /// Unlike a checkbox, this can either leave a kept option as it is or turn it off.
+    fn switch(&self, name: &str, label: L) -> Markup {
+        self.labeled_choice(name, label, &[("true", L::OptionOn), ("false", L::OptionOff)])
     }
 }

@@ -2,7 +2,8 @@
 
 use judge_relay_api::error::ApiError;
 use judge_relay_judging::problem::Label;
-use judge_relay_operations::problems::report::ProblemVersion;
+use judge_relay_judging::problem::difference::Subject;
+use judge_relay_operations::problems::report::{ProblemReport, ProblemVersion};
 use judge_relay_operations::problems::verify::{self, Trial, Verification};
 use maud::{Markup, html};
 
@@ -13,9 +14,10 @@ use crate::parts::{Button, number, time, verbatim, verdict};
 
 pub(super) async fn section(
     context: &PageContext,
-    shown: &ProblemVersion,
+    report: &ProblemReport,
     is_current: bool,
 ) -> Result<Markup, ApiError> {
+    let shown = &report.shown;
     let newest = verify::newest(context.api.session(&context.caller), shown.id, false).await?;
     if newest.is_none() && !is_current {
         return Ok(html! {});
@@ -38,10 +40,24 @@ pub(super) async fn section(
         }
         @match &newest {
             Some(verification) => (results(context, verification, is_current)),
-            None if shown.solution_count > 0 => p.quiet { (context.label(L::NotVerified)) },
+            None if shown.solution_count > 0 => p.quiet { (unverified(context, report).await?) },
             None => p.quiet { (context.label(L::NothingToVerify)) " " code { "submissions/accepted/" } },
         }
     } })
+}
+
+/// Storing a derived time limit adds a version, whose solutions were verified in the previous one.
+async fn unverified(context: &PageContext, report: &ProblemReport) -> Result<String, ApiError> {
+    let is_limit = |subject| matches!(subject, Subject::TimeLimit | Subject::TimeLimitGuessed);
+    let previous = report.versions.iter().find(|version| Some(version.version) == report.previous_version);
+    if let Some(previous) = previous
+        && report.changes.iter().all(|change| is_limit(change.subject))
+        && let Some(verification) = verify::newest(context.api.session(&context.caller), previous.id, false).await?
+        && verification.derived_time_limit_ms == Some(report.shown.time_limit_ms)
+    {
+        return Ok(context.named(L::VerifiedBefore, &previous.version.to_string()));
+    }
+    Ok(context.label(L::NotVerified).to_owned())
 }
 
 /// A form that starts a verification with these fields.

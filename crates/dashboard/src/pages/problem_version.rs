@@ -50,7 +50,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
             }
             @if context.may_operate() { (actions(context, shown, is_current)) }
         }
-        (problem_form::upload(context, Some(&shown.problem_id), &report.options))
+        (problem_form::upload(context, Some(&shown.problem_id), is_current.then_some(&report.options)))
         @if is_current && context.may_operate() { (program_form::for_problem(context, &shown.problem_id).await?) }
         (problem_checker::notice(context, &shown.problem_id, &submissions(context, &shown.problem_id, &[])).await?)
         (outdated(context, &shown.problem_id, report.outdated_verdicts))
@@ -60,7 +60,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
         }
         @if context.may_operate() {
             @if shown.has_jury_program() { (problem_checker::section(context, shown, is_current).await?) }
-            (problem_verification::section(context, shown, is_current).await?)
+            (problem_verification::section(context, &report, is_current).await?)
         }
         (problem_activity::section(context, &report).await)
         @if !shown.groups.is_empty() { (groups(context, shown)) }
@@ -113,6 +113,9 @@ fn facts(context: &PageContext, shown: &ProblemVersion) -> Markup {
         (text(L::ProblemOutputFile, shown.output_file.as_deref().unwrap_or_default()))
         (fact(L::ProblemPolicy, html! { (context.label(policy)) }))
         @if let Some(points) = shown.max_score { (fact(L::ScorePoints, html! { (points) })) }
+        @if shown.groups.len() > 1 {
+            (fact(L::ScoreMode, html! { (context.label(scores::mode_label(shown.score_mode))) }))
+        }
         (text(L::ProblemCheckerPoints, shown.checker_points.map_or("", |unit| unit.as_str())))
         (text(L::ProblemLanguages, &shown.languages.join(", ")))
         (text(L::ProblemIncludedFiles, &shown.included_files.join(", ")))

@@ -3,7 +3,6 @@
 use judge_relay_api::admin::problems;
 use judge_relay_api::error::ApiError;
 use judge_relay_judging::problem::Convention;
-use judge_relay_operations::problems::previous_options::OptionMap;
 use judge_relay_operations::problems::report::ProblemVersion;
 use maud::{Markup, html};
 
@@ -18,7 +17,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let list = problems::find(&context.api, &context.caller, context.query.read()?).await?;
     let body = html! {
         (header(context, L::UploadedProblems, L::UploadedProblemsHelp, &opener(context, "upload", L::UploadProblem, "")))
-        (problem_form::upload(context, None, &OptionMap::new()))
+        (problem_form::upload(context, None, None))
         (filters(context))
         section.sheet.bare {
             @if list.items.is_empty() { (empty_list(context, L::NoUploadedProblems, L::NoMatchingProblem)) } @else { (table(context, &list.items)) }

@@ -14,7 +14,7 @@ use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::{Label as L, fill};
 use crate::layout::Page;
-use crate::parts::{Button, copyable, empty_list, header, number, pager, tenant_field, time, verbatim};
+use crate::parts::{copyable, empty_list, header, number, pager, tenant_field, time, verbatim};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -98,16 +98,22 @@ pub(super) async fn row(context: &PageContext, id: &str) -> Result<Page, ApiErro
     let row = &found.row;
     let names = SubmissionNames::of(context, row.submission_id).await?;
     let payload = found.payload.to_string();
-    let redrive = row.submission_id.map(|id| {
-        Button::plain(
-            context,
-            format!("admin/submissions/{id}:redrive"),
-            [L::SendAsItIs, L::RedriveOne, L::ReleaseAsks],
-            &id.to_string(),
-        )
-    });
+    // Either action takes the row out of quarantine, and this page with it.
+    let list = context.to("quarantine");
     let body = html! {
-        div.lead { div { h1 { (verbatim(&row.event_type)) } p { (context.message(row.reason.as_deref().unwrap_or_default())) } } @if let Some(redrive) = redrive { (redrive.of(context)) } }
+        div.lead {
+            div {
+                h1 { (verbatim(&row.event_type)) }
+                p { (context.message(row.reason.as_deref().unwrap_or_default())) }
+            }
+            @if let Some(id) = row.submission_id.filter(|_| context.may_operate()) {
+                form.act data-url=(context.api(&format!("admin/submissions/{id}:redrive"))) data-then=(list)
+                    data-confirm=(context.named(L::RedriveOne, &id.to_string()))
+                    data-ask=(context.label(L::ReleaseAsks)) {
+                    button.plain { (context.label(L::SendAsItIs)) }
+                }
+            }
+        }
         section.sheet { dl.facts {
             div { dt { (context.label(L::DeliveryEventId)) } dd { (copyable(context, &row.event_id.to_string())) } }
             div { dt { (context.label(L::Aggregate)) } dd { (aggregate(context, row, &names)) } }
@@ -120,6 +126,7 @@ pub(super) async fn row(context: &PageContext, id: &str) -> Result<Page, ApiErro
         @if found.payload_redacted { p.quiet { (context.label(L::NotForViewers)) } } @else {
             section.sheet { h2 { (context.label(L::Payload)) } (json::shown(payload.as_bytes())) }
             form.act.sheet.stack data-url=(context.api(&format!("admin/quarantine/{}:repair", row.event_id)))
+                data-then=(list)
                 data-confirm=(context.named(L::RepairEvent, &row.event_id.to_string())) data-ask=(context.label(L::RepairAsks)) {
                 h2 { (context.label(L::Repair)) }
                 label { span { (context.label(L::Payload)) } textarea name="payload" data-kind="json" required spellcheck="false" { (payload) } }

@@ -1,17 +1,21 @@
 //! The forms that start a rejudge batch. They compare first unless the operator unticks that.
 
+use judge_relay_api::admin::batches::BatchAnswer;
+use judge_relay_operations::reports::submissions::selection::as_body;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::operator::rejudge::Priority;
 use judge_relay_store::operator::rejudge_batches::repeats::REPEAT_MAX;
 use judge_relay_store::reports::names::NameKind;
+use judge_relay_store::reports::selection::Selection;
 use maud::{Markup, html};
+use serde_json::json;
 
 use super::patch_form;
 use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
-use crate::parts::{choice, condition, more_filters, time_field};
+use crate::parts::{choice, condition, hidden_fields, more_filters, time_field};
 
 /// The lanes that priorities stand for, the default first.
 const PRIORITIES: [(&str, L); 3] = [
@@ -30,10 +34,10 @@ pub(super) fn batch_form(context: &PageContext, with_chosen: bool, fields: &Mark
     }
 }
 
-/// The box that makes the batch a shadow batch. A list of cancelled submissions leaves it unticked: applying skips those.
+/// The box that makes the batch a shadow batch.
 pub(super) fn compare_box(context: &PageContext) -> Markup {
     html! { label.check {
-        input type="checkbox" name="shadow" value="true" checked[context.given("state") != "cancelled"] data-kind="json"
+        input type="checkbox" name="shadow" value="true" checked data-kind="json"
             data-ask=(context.label(L::OnlyCompareAsks));
         span { (context.label(L::CompareFirst)) }
     } }
@@ -50,6 +54,24 @@ pub(super) fn compare_outdated(context: &PageContext, problem_id: &str) -> Marku
         input type="hidden" name="selection.outdated" value="true" data-kind="json";
         div hidden { (compare_box(context)) }
         div { button.with-reason { (context.label(L::RejudgeAndCompare)) } }
+    };
+    batch_form(context, false, &fields)
+}
+
+/// The button that repeats a comparison with the current versions of its problems.
+pub(super) fn compare_again(context: &PageContext, batch: &BatchAnswer, selection: &Selection) -> Markup {
+    let options = [("lane", json!(batch.lane)), ("repeat", json!(batch.repeat)), ("open_max", json!(batch.open_max))];
+    let fields = html! {
+        (hidden_fields("selection", &as_body(selection)))
+        @for (name, value) in &options { (hidden_fields(name, value)) }
+        div hidden { (compare_box(context)) }
+        div.bar {
+            label {
+                span { (context.label(L::Reason)) }
+                input name="reason" value=[&batch.reason] maxlength="128" autocomplete="off";
+            }
+            button { (context.label(L::CompareAgain)) }
+        }
     };
     batch_form(context, false, &fields)
 }

@@ -6,6 +6,7 @@ use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::{Paging, next_cursor};
 use judge_relay_operations::operator::rejudge_batches;
 use judge_relay_protocol::states::{BatchState, ItemState};
+use judge_relay_store::delivery::lanes;
 use judge_relay_store::operator::rejudge_batches as store;
 use judge_relay_store::operator::rejudge_batches::items::ALL;
 use judge_relay_store::reports::names::{self, NameKind, Names};
@@ -13,10 +14,10 @@ use judge_relay_store::reports::search::choices;
 use judge_relay_store::reports::selection::Selection;
 use maud::{Markup, html};
 
-use super::differences::{self, arrived, decision, is_open, rows_link, shadow_state_label, state_label};
-use super::rejudge_form::{new_batch, version_label};
+use super::differences::{self, decision, is_open, is_stale, rows_link, shadow_state_label, state_label, too_late};
+use super::rejudge_form::{compare_again, new_batch, version_label};
 use super::submission_names::SubmissionNames;
-use super::{replacements, verdict_matrix};
+use super::{overview, replacements, verdict_matrix};
 use crate::context::PageContext;
 use crate::labels::{Label as L, fill};
 use crate::layout::Page;
@@ -165,6 +166,33 @@ fn blocked(context: &PageContext, batch: &BatchAnswer) -> Markup {
     }
 }
 
+/// What keeps the rejudges of a batch from being judged, apart from [`blocked`].
+async fn obstacles(context: &PageContext, batch: &BatchAnswer) -> Result<Markup, ApiError> {
+    if batch.items.begun == 0 {
+        return Ok(html! {});
+    }
+    let all = context.api.store(lanes::list(&context.api.pool)).await?;
+    let is_paused = all.iter().any(|lane| lane.name == batch.lane && lane.paused);
+    let outages = overview::outages(context).await;
+    Ok(html! {
+        @if is_paused { p.alarm { (context.named(L::BatchLaneIsPaused, &batch.lane)) } }
+        (outages)
+    })
+}
+
+/// Why a comparison cannot be applied, and the way out.
+fn stale(context: &PageContext, batch: &BatchAnswer) -> Markup {
+    html! { section.sheet.stack #stale data-key="stale" {
+        @for problem in batch.stale.iter().flatten() {
+            @let (compared, current) = (problem.compared_version.to_string(), problem.current_version.to_string());
+            p.alarm { (fill(context.label(L::ComparisonIsStale), &[&problem.problem_id, &compared, &current])) }
+        }
+        p { (context.label(L::ComparisonIsStaleAdvice)) }
+        // The page doesn't have the patch.
+        @if context.may_operate() && !batch.patched { (compare_again(context, batch, &selection_of(batch))) }
+    } }
+}
+
 /// The page of one batch.
 pub(super) async fn batch(context: &PageContext, id: &str) -> Result<Page, ApiError> {
     let found = rejudge_batches::read(context.api.session(&context.caller), id_in(id, "batch")?).await?;
@@ -184,14 +212,18 @@ pub(super) async fn batch(context: &PageContext, id: &str) -> Result<Page, ApiEr
         (ItemState::Excluded, items.excluded),
     ];
     let not_covered = not_covered(context, &batch).await?;
+    let obstacles = obstacles(context, &batch).await?;
+    let is_decided = batch.state.is_any_of(&[BatchState::Done, BatchState::Cancelled]);
     let title = batch.reason.clone().unwrap_or_else(|| context.label(L::Rejudge).to_owned());
     let body = html! {
         div.lead { div { h1 { (verbatim(&title)) " " (badge(context, &batch.state)) (mark(context, &batch)) }
             p.quiet { (verbatim(&selection)) @if batch.patched { " · " (context.label(L::WithPatch)) } }
-            @if batch.shadow { p { (context.label(shadow_state_label(&batch))) } } }
+            @if batch.shadow && !is_stale(&batch) { p { (context.label(shadow_state_label(&batch))) } } }
             (controls(context, &batch, batch.reason.as_ref().unwrap_or(&selection))) }
-        section.sheet.stack #counts data-key="counts" {
+        @if is_stale(&batch) { (stale(context, &batch)) }
+        section.sheet.stack #counts data-key="counts" data-decided[is_decided] {
             (progress(context, &batch))
+            (obstacles)
             (blocked(context, &batch))
             dl.facts {
                 @for (state, count) in counts { @if count > 0 { div data-key=(state) {
@@ -238,11 +270,20 @@ fn controls(context: &PageContext, batch: &BatchAnswer, name: &str) -> Markup {
 
 /// The submissions that keep other tests than the batch's.
 async fn not_covered(context: &PageContext, batch: &BatchAnswer) -> Result<Markup, ApiError> {
-    let (Some(text), Some(found)) = (arrived(context, batch), &batch.arrived) else { return Ok(html! {}) };
-    let names = SubmissionNames::of(context, found.examples.iter().copied()).await?;
-    Ok(html! { section.sheet.stack #arrived data-key="arrived" {
-        p.alarm { (text) }
-        p { (context.label(L::RejudgeArrived)) }
-        div.facts { @for id in &found.examples { (names.show(context, *id)) } }
-    } })
+    let kinds = [
+        ("arrived", &batch.arrived, L::ArrivedMeanwhile, L::RejudgeArrived),
+        ("missed", &batch.missed, L::MissedByBatch, L::RejudgeMissed),
+    ];
+    let mut sections = Vec::new();
+    for (key, late, sentence, advice) in kinds {
+        let Some(late) = late else { continue };
+        let Some(text) = too_late(context, late, sentence) else { continue };
+        let names = SubmissionNames::of(context, late.examples.iter().copied()).await?;
+        sections.push(html! { section.sheet.stack id=(key) data-key=(key) {
+            p.alarm { (text) }
+            p { (context.label(advice)) }
+            div.facts { @for id in &late.examples { (names.show(context, *id)) } }
+        } });
+    }
+    Ok(html! { @for section in sections { (section) } })
 }

@@ -21,7 +21,7 @@ use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::pages::scores::rounded;
-use crate::pages::{erasure, rejudge_form};
+use crate::pages::{disqualifications, erasure, rejudge_form};
 use crate::parts::{header, more_filters, no_submissions, number, opener, tenant_field, time_input, verbatim};
 
 /// A whole tenant can have thousands of problems.
@@ -44,15 +44,21 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     };
     let skip = parameters.number(SKIP, 0, u16::MAX).unwrap_or(0);
     parameters.check()?;
-    let mut results = results::for_sorting(&context.api, &context.caller, conditions, paging.after).await?;
-    results.sort_rows(order);
+    let results = results::for_sorting(&context.api, &context.caller, conditions, paging.after).await?;
     let start = usize::from(skip).min(results.items.len());
     let rows = start..results.items.len().min(start + usize::from(paging.limit.unwrap_or(PAGE_DEFAULT)));
     let comparisons = open_comparisons(context, &results).await?;
     let filters = filters(context).await;
     let may_erase = context.caller.may(Permission::ManageTokens);
+    let actions = html! {
+        div.bar {
+            (disqualifications::form_opener(context))
+            @if may_erase { (opener(context, "erase", L::EraseUser, "plain")) }
+        }
+    };
     let body = html! {
-        (header(context, L::Results, L::ResultsHelp, &html! { @if may_erase { (opener(context, "erase", L::EraseUser, "plain")) } }))
+        (header(context, L::Results, L::ResultsHelp, &actions))
+        (disqualifications::form(context))
         @if may_erase { (erasure::form(context)) }
         (filters)
         (outdated(context, &results, &comparisons))
@@ -254,7 +260,7 @@ fn table(context: &PageContext, results: &ResultTable, rows: Range<usize>, order
                 }
             }
         } }
-        tbody { @for row in &results.items[rows] { (line(context, row, problems, has_scores)) } }
+        tbody { @for row in &results.sorted_rows(order)[rows] { (line(context, row, problems, has_scores)) } }
     } } }
 }
 
@@ -285,6 +291,7 @@ fn cell(context: &PageContext, cell: &ResultCell) -> Markup {
         @if let Some(at) = cell.submitted_at {
             small.below title=(context.preferences.time(at)) { (context.preferences.time_as(at, "%m-%d %H:%M")) }
         }
+        @if cell.combined { small.below { (context.label(L::ResultCombined)) } }
         @if cell.outdated { small.below { (context.label(L::ResultOutdated)) } }
         @match cell.attempts {
             Some(0) => {}
@@ -305,6 +312,8 @@ fn badges(context: &PageContext, cell: &ResultCell) -> Markup {
             span.badge.(colour) { (rounded(score)) " / " (rounded(max_score)) }
         } @else if cell.solved {
             span.badge.good { (context.label(L::ResultSolved)) }
+        } @else if cell.withheld {
+            span.badge.warn { (context.label(L::ResultWithheld)) }
         } @else if !cell.unjudged {
             span.badge.bad { (context.label(L::ResultUnsolved)) }
         }

@@ -1,6 +1,6 @@
 //! Scores: beside a verdict, and for each group of cases.
 
-use judge_relay_judging::problem::scoring::{GroupScore, Points};
+use judge_relay_judging::problem::scoring::{GroupScore, Points, ScoreMode};
 use maud::{Markup, html};
 
 use crate::context::PageContext;
@@ -13,6 +13,13 @@ pub(super) fn rounded(points: impl Into<f64>) -> Markup {
     let short = ((exact * 100.0).round() / 100.0).to_string();
     let exact = exact.to_string();
     html! { @if short == exact { (exact) } @else { span title=(exact) { (short) } } }
+}
+
+pub(super) const fn mode_label(mode: ScoreMode) -> L {
+    match mode {
+        ScoreMode::Max => L::BestSubmission,
+        ScoreMode::MaxSubtask => L::BestOfEachGroup,
+    }
 }
 
 /// The score that follows a verdict's badge; nothing for a pass-fail problem.

@@ -1,17 +1,19 @@
-//! The tenant's tokens, with actions to create, rotate and revoke them.
+//! The tenant's tokens, with actions to create, change, rotate and revoke them.
 
 use judge_relay_api::auth::Permission;
 use judge_relay_api::error::ApiError;
 use judge_relay_operations::operator::tokens::Role;
+use judge_relay_operations::operator::tokens::rules::fits_in_path;
 use judge_relay_store::operator::tokens as store;
 use judge_relay_store::operator::tokens::{TokenReport, is_later};
 use maud::{Markup, html};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
+use super::edit_form;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{empty, header, maybe_time, on_demand, opener, time, time_field, verbatim};
+use crate::parts::{empty, header, maybe_time, on_demand, opener, time, time_field, verbatim, with_code};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -22,7 +24,8 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         (on_demand(context, "new", L::NewToken, &new_token(context)))
         section.sheet.bare { @if tokens.is_empty() { (empty(context, L::NoTokens)) } @else { (table(context, &tokens)) } }
     };
-    Ok(Page::still(context.label(L::Tokens), body))
+    // A replacement whose response was lost, or that a colleague made, must appear so that it can be revoked.
+    Ok(Page::live(context.label(L::Tokens), body))
 }
 
 fn new_token(context: &PageContext) -> Markup {
@@ -46,6 +49,7 @@ fn table(context: &PageContext, tokens: &[TokenReport]) -> Markup {
             thead { tr {
                 th { (context.label(L::Name)) } th { (context.label(L::Role)) } th { (context.label(L::Begun)) } th { (context.label(L::LastUsed)) }
                 th { (context.label(L::Expires)) }
+                th { span.skip { (context.label(L::TokenSettings)) } }
                 th { span.skip { (context.label(L::Actions)) } }
             } }
             tbody { @for token in tokens {
@@ -56,16 +60,45 @@ fn table(context: &PageContext, tokens: &[TokenReport]) -> Markup {
                     td { (maybe_time(context, token.last_used_at)) }
                     td { (maybe_time(context, token.expires_at))
                         @if token.expires_at.is_some_and(|at| at <= context.now) { " " span.badge.bad { (context.label(L::Expired)) } } }
-                    td { div.bar { (ways(context, token, tokens)) } }
+                    @if fits_in_path(&token.name) {
+                        td { @if !token.is_replaced { (settings(context, token)) } }
+                        td { div.bar { (ways(context, token, tokens)) } }
+                    } @else {
+                        td colspan="2" { (with_code(context.label(L::TokenNeedsCommand))) }
+                    }
                 }
             } }
         } }
     }
 }
 
+fn route(context: &PageContext, token: &TokenReport, suffix: &str) -> String {
+    context.api(&format!("admin/tokens/{}{suffix}", utf8_percent_encode(&token.name, NON_ALPHANUMERIC)))
+}
+
+/// The form for the settings, which two tokens with the same name share.
+fn settings(context: &PageContext, token: &TokenReport) -> Markup {
+    let could_control = token.role.known().is_some_and(Role::operates) && context.may_control();
+    html! { details {
+        summary { (context.label(L::TokenSettings)) }
+        form.act.stack data-method="PATCH" data-url=(route(context, token, ""))
+            data-confirm=(context.named(L::ChangeToken, &token.name)) data-ask=(context.label(L::ChangeTokenAsks))
+            data-only-changes=(context.label(L::NothingToSave)) {
+            (edit_form::time(context, "expires_at", L::Expires, token.expires_at))
+            @if could_control || token.shared_controls { label data-stored=(token.shared_controls) {
+                span { (context.label(L::SharedControls)) }
+                select name="shared_controls" data-kind="json" {
+                    option value="false" { (context.label(L::NotAllowed)) }
+                    option value="true" selected[token.shared_controls] { (context.label(L::Allowed)) }
+                }
+            } }
+            (edit_form::save(context, "plain"))
+        }
+    } }
+}
+
 /// A token can only be revoked if it's one of two, has expired, or has a permission or a lifetime that the reader lacks.
 fn ways(context: &PageContext, token: &TokenReport, tokens: &[TokenReport]) -> Markup {
-    let name = utf8_percent_encode(&token.name, NON_ALPHANUMERIC).to_string();
     let has_two = tokens.iter().filter(|other| other.name == token.name).count() > 1;
     let (which, revoke) = match (has_two, token.is_replaced) {
         (false, _) => ("", L::RevokeToken),
@@ -74,15 +107,20 @@ fn ways(context: &PageContext, token: &TokenReport, tokens: &[TokenReport]) -> M
     };
     let is_expired = token.expires_at.is_some_and(|at| at <= context.now);
     let outlives_reader = is_later(token.expires_at, context.caller.expires_at);
+    let effect = match (token.name == context.caller.name, has_two) {
+        (false, _) => L::RevokeAsks,
+        (true, false) => L::RevokeOwnAsks,
+        (true, true) => L::RevokeMaybeOwnAsks,
+    };
     html! {
         @if !has_two && !is_expired && !outlives_reader && (context.may_control() || !token.shared_controls) {
-            form.act data-url=(context.api(&format!("admin/tokens/{name}:rotate"))) data-reveal="token"
+            form.act data-url=(route(context, token, ":rotate")) data-reveal="token"
                 data-confirm=(context.named(L::RotateToken, &token.name)) data-ask=(context.label(L::RotateAsks)) {
                 button.plain { (context.label(L::Rotate)) }
             }
         }
-        form.act data-method="DELETE" data-url=(context.api(&format!("admin/tokens/{name}{which}")))
-            data-confirm=(context.named(revoke, &token.name)) data-ask=(context.label(L::RevokeAsks)) {
+        form.act data-method="DELETE" data-url=(route(context, token, which))
+            data-confirm=(context.named(revoke, &token.name)) data-ask=(context.label(effect)) {
             button.danger { (context.label(L::Revoke)) }
         }
     }

@@ -6,7 +6,7 @@ use judge_relay_store::operator::rejudge_batches::differences::NO_VERDICT;
 use judge_relay_store::operator::rejudge_batches::items::ALL;
 use maud::{Markup, html};
 
-use super::differences::rows_link;
+use super::differences::{left_out, rows_link};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::parts::{badge, empty, number};
@@ -32,6 +32,9 @@ pub(super) fn section(context: &PageContext, batch: &BatchAnswer) -> Markup {
                     @for new in &news { @if let Some(cell) = find(old, new) { (count(context, batch, cell)) } @else { td.quiet { "–" } } }
                 } } }
             } }
+        }
+        @if left_out(batch) > 0 {
+            p.table-notice { (context.named(L::LeftOutAreNotCounted, &number(left_out(batch)))) }
         }
         @if let rescored @ 1.. = batch.score_changes.unwrap_or_default().with_same_verdict {
             p.table-notice { (context.named(L::OnlyScoresChange, &number(rescored))) }

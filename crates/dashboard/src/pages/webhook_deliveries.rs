@@ -4,6 +4,7 @@ use judge_relay_api::admin::webhooks::find_deliveries;
 use judge_relay_api::auth::Permission;
 use judge_relay_api::error::ApiError;
 use judge_relay_operations::common::command::Command;
+use judge_relay_operations::events::webhooks;
 use judge_relay_protocol::states::DeliveryState;
 use judge_relay_store::OrUnknown;
 use judge_relay_store::events::webhooks::WebhookAttempt;
@@ -18,15 +19,25 @@ use crate::csv::{self, Sheet};
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::parts::{
-    badge, condition, copyable, empty_list, maybe_time, more_filters, pager, tenant_field, time, time_input, verbatim,
+    Button, badge, condition, copyable, empty_list, maybe_time, more_filters, pager, tenant_field, time, time_input,
+    verbatim,
 };
+
+/// The endpoint whose deliveries the page shows.
+#[derive(Clone, Copy)]
+struct Endpoint<'a> {
+    name: &'a str,
+    is_disabled: bool,
+}
 
 /// The list, or with the parameter `position` one delivery.
 pub(super) async fn page(context: &PageContext, name: &str) -> Result<Page, ApiError> {
     let (rows, names, next) = find(context, name).await?;
+    let is_disabled = webhooks::find(context.api.session(&context.caller), name).await?.disabled_reason.is_some();
+    let endpoint = Endpoint { name, is_disabled };
     let body = match rows.first() {
-        Some(row) if !context.given("position").is_empty() => delivery(context, name, row, &names),
-        _ => list(context, name, &rows, &names, next.as_deref()),
+        Some(row) if !context.given("position").is_empty() => delivery(context, endpoint, row, &names),
+        _ => list(context, endpoint, &rows, &names, next.as_deref()),
     };
     Ok(Page::still(context.label(L::WebhookDeliveries), body))
 }
@@ -68,11 +79,12 @@ async fn find(
 /// The filter is also the selection of the deliveries to resend or discard.
 fn list(
     context: &PageContext,
-    name: &str,
+    endpoint: Endpoint<'_>,
     rows: &[WebhookDelivery],
     names: &SubmissionNames,
     next: Option<&str>,
 ) -> Markup {
+    let name = endpoint.name;
     let given = DeliveryFilter::FIELDS.iter().map(|field| (*field, context.given(field)));
     let selection: Vec<_> = given.filter(|(_, value)| !value.is_empty()).collect();
     html! {
@@ -81,11 +93,12 @@ fn list(
             @if !rows.is_empty() { div.bar {
                 (csv::link(context))
                 @if !selection.is_empty() {
-                    (button(context, name, DeliveryChange::Repeat, L::RepeatMatching, &selection))
-                    @if rows.iter().any(is_open) { (button(context, name, DeliveryChange::Discard, L::DiscardMatching, &selection)) }
+                    (button(context, endpoint, DeliveryChange::Repeat, L::RepeatMatching, &selection))
+                    @if rows.iter().any(is_open) { (button(context, endpoint, DeliveryChange::Discard, L::DiscardMatching, &selection)) }
                 }
             } }
         }
+        (disabled_notice(context, endpoint))
         (filters(context))
         section.sheet.bare {
             @if rows.is_empty() { (empty_list(context, L::NoDeliveriesYet, L::NoDeliveries)) } @else {
@@ -100,8 +113,8 @@ fn list(
                             td { (aggregate(context, row, names)) }
                             td { (state(context, &row.state)) }
                             td.wide { @if let Some(last) = row.history.first() { (request(context, last)) } @else { "–" } }
-                            td { (maybe_time(context, row.due_at)) }
-                            td { (repeat_one(context, name, row)) }
+                            td { (next_request(context, endpoint, row)) }
+                            td { (repeat_one(context, endpoint, row)) }
                         }
                     } }
                 } }
@@ -134,22 +147,39 @@ pub(super) fn filters(context: &PageContext) -> Markup {
     }
 }
 
-fn delivery(context: &PageContext, name: &str, row: &WebhookDelivery, names: &SubmissionNames) -> Markup {
+fn disabled_notice(context: &PageContext, Endpoint { name, is_disabled }: Endpoint<'_>) -> Markup {
+    let labels = [L::EnableEndpoint, L::EnableEndpointNamed, L::EnableEndpointEffect];
+    html! { @if is_disabled { section.sheet.bar #disabled data-key="disabled" {
+        p.alarm { (context.label(L::DeliveriesAwaitEnabling)) }
+        (Button::plain(context, format!("admin/webhooks/{name}:enable"), labels, name).of(context))
+    } } }
+}
+
+fn next_request(context: &PageContext, endpoint: Endpoint<'_>, row: &WebhookDelivery) -> Markup {
+    html! {
+        @if endpoint.is_disabled && is_open(row) { (context.label(L::AfterEnabling)) }
+        @else { (maybe_time(context, row.due_at)) }
+    }
+}
+
+fn delivery(context: &PageContext, endpoint: Endpoint<'_>, row: &WebhookDelivery, names: &SubmissionNames) -> Markup {
+    let name = endpoint.name;
     let fact = |label, value: Markup| html! { div { dt { (context.label(label)) } dd { (value) } } };
     html! {
         div.lead {
             h1 { (endpoint_link(context, name)) " · " (verbatim(&row.event_type)) " " (state(context, &row.state)) }
             div.bar {
                 a href=(context.to(&format!("webhooks/{name}/deliveries"))) { (context.label(L::WebhookDeliveries)) }
-                (repeat_one(context, name, row))
-                @if is_open(row) { (button_for_one(context, name, DeliveryChange::Discard, L::Discard, row)) }
+                (repeat_one(context, endpoint, row))
+                @if is_open(row) { (button_for_one(context, endpoint, DeliveryChange::Discard, L::Discard, row)) }
             }
         }
+        (disabled_notice(context, endpoint))
         section.sheet { dl.facts {
             (fact(L::Aggregate, aggregate(context, row, names)))
             (fact(L::DeliveryEventId, copyable(context, &row.event_id.to_string())))
             (fact(L::Published, time(context, row.logged_at)))
-            (fact(L::NextWebhookRequest, maybe_time(context, row.due_at)))
+            (fact(L::NextWebhookRequest, next_request(context, endpoint, row)))
         } }
         @if !row.history.is_empty() {
             section.sheet.stack { h2 { (context.label(L::LatestWebhookRequests)) } @for one in &row.history { (request(context, one)) } }
@@ -200,29 +230,38 @@ fn is_open(row: &WebhookDelivery) -> bool {
 }
 
 /// A delivery that still waits for its first request has nothing to repeat.
-fn repeat_one(context: &PageContext, name: &str, row: &WebhookDelivery) -> Markup {
+fn repeat_one(context: &PageContext, endpoint: Endpoint<'_>, row: &WebhookDelivery) -> Markup {
     html! { @if row.state != DeliveryState::Pending || row.requests > 0 {
-        (button_for_one(context, name, DeliveryChange::Repeat, L::RepeatDelivery, row))
+        (button_for_one(context, endpoint, DeliveryChange::Repeat, L::RepeatDelivery, row))
     } }
 }
 
 fn button_for_one(
     context: &PageContext,
-    name: &str,
+    endpoint: Endpoint<'_>,
     change: DeliveryChange,
     label: L,
     row: &WebhookDelivery,
 ) -> Markup {
     button(
         context,
-        name,
+        endpoint,
         change,
         label,
         &[("event_id", &row.event_id.to_string()), ("position", &row.position.to_string())],
     )
 }
 
-fn button(context: &PageContext, name: &str, change: DeliveryChange, label: L, selection: &[(&str, &str)]) -> Markup {
+fn button(
+    context: &PageContext,
+    endpoint: Endpoint<'_>,
+    change: DeliveryChange,
+    label: L,
+    selection: &[(&str, &str)],
+) -> Markup {
+    let name = endpoint.name;
+    let delay =
+        (endpoint.is_disabled && change == DeliveryChange::Repeat).then(|| context.label(L::DeliveriesAwaitEnabling));
     let (path, confirm, effect) = match change {
         DeliveryChange::Repeat => (format!("admin/webhooks/{name}:repeat"), L::RepeatDeliveries, L::RepeatEffect),
         DeliveryChange::Discard => {
@@ -231,7 +270,8 @@ fn button(context: &PageContext, name: &str, change: DeliveryChange, label: L, s
     };
     html! {
         form.act data-url=(context.api(&path)) data-preview="count"
-            data-confirm=(context.label(confirm)) data-ask=(context.label(effect)) {
+            data-confirm=(context.label(confirm)) data-started=[delay]
+            data-ask={ (context.label(effect)) @if let Some(delay) = delay { " " (delay) } } {
             @for (field, value) in selection {
                 input type="hidden" name={ "selection." (field) } value=(value) data-kind=[(*field == "position").then_some("number")];
             }

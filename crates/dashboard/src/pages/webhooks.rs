@@ -10,7 +10,9 @@ use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MA
 use judge_relay_store::events::webhooks::WebhookAttempt;
 use judge_relay_store::events::webhooks::endpoints::{self, WebhookEndpoint};
 use maud::{Markup, html};
+use serde_json::json;
 
+use super::edit_form;
 use super::webhook_deliveries::request;
 use crate::context::PageContext;
 use crate::labels::Label as L;
@@ -104,9 +106,10 @@ pub(super) async fn endpoint(context: &PageContext, name: &str) -> Result<Page, 
             @if let Some(last) = endpoint.last_attempt.as_ref().filter(|last| last.error.is_none()) { (fact(L::LastWebhookRequest, request(context, last))) }
         } }
         form.act.sheet.stack data-method="PATCH" data-url=(url(""))
-            data-confirm=(context.named(L::ChangeEndpointNamed, name)) data-ask=(context.label(L::ChangeEndpointEffect)) {
+            data-confirm=(context.named(L::ChangeEndpointNamed, name)) data-ask=(context.label(L::ChangeEndpointEffect))
+            data-only-changes=(context.label(L::NothingToSave)) {
             (settings(context, Some(&endpoint)))
-            div { button { (context.label(L::Save)) } }
+            (edit_form::save(context, ""))
         }
         form.act.sheet.bar data-url=(url(":rotate")) data-reveal="secret" data-reveal-title=(context.label(L::SecretIsShownOnce))
             data-confirm=(context.named(L::RotateSecretNamed, name)) data-ask=(context.label(L::RotateSecretEffect)) {
@@ -144,24 +147,26 @@ fn settings(context: &PageContext, endpoint: Option<&WebhookEndpoint>) -> Markup
                         title=(context.label(L::EndpointNameHelp));
                 }
             }
-            label.grow {
+            label.grow data-stored=[endpoint.map(|endpoint| json!(endpoint.url))] {
                 span { (context.label(L::EndpointUrl)) }
                 input type="url" name="url" value=[endpoint.map(|endpoint| &endpoint.url)] required autocomplete="off";
             }
-            label.time {
+            label.time data-stored=[endpoint.map(|endpoint| json!(endpoint.details))] {
                 span { (context.label(L::Verdict)) }
                 select name="details" data-kind="json" {
                     option value="false" { (context.label(L::WithoutDetails)) }
                     option value="true" selected[endpoint.is_some_and(|endpoint| endpoint.details)] { (context.label(L::WithDetails)) }
                 }
             }
-            label {
+            label data-stored=[endpoint.map(|endpoint| json!(endpoint.concurrency_max))] {
                 span { (context.label(L::EndpointConcurrencyMax)) }
                 input type="number" name="concurrency_max" value=[endpoint.and_then(|endpoint| endpoint.concurrency_max)]
                     min="1" max="100" placeholder="–" data-kind="number" data-empty="null";
             }
         }
-        (event_types(context, endpoint.map_or(&[EVERY_TYPE.to_owned()], |endpoint| &endpoint.event_types)))
+        div.stack data-stored=[endpoint.map(|endpoint| json!(endpoint.event_types))] {
+            (event_types(context, endpoint.map_or(&[EVERY_TYPE.to_owned()], |endpoint| &endpoint.event_types)))
+        }
     }
 }
 

@@ -11,15 +11,15 @@ labels! {
     GradingCourseHint "Any name, such as cs1" "自选名称，例如 cs1"
     HandIns "Hand-ins" "学生作业"
     HandInsHelp
-        "Choose or drop the zip that contains all your students' work, just as you downloaded it."
-        "选择或拖入平台提供的包含全部作业的压缩包。"
+        "Choose or drop the zip that contains all your students' work, just as you downloaded it. You can also zip \
+         one file or folder per student, named after their ID."
+        "选择或拖入平台提供的包含全部作业的压缩包。也可以自行打包，每名学生一个文件或文件夹，以其 ID 命名。"
     Gradebook "Gradebook" "成绩册"
     GradebookHelp
         "Optional: the grading worksheet from Moodle or the gradebook export from Canvas."
         "可选：Moodle 的评分工作表，或 Canvas 导出的成绩册。"
     ScaleGrades "Scale to the assignment's maximum" "按作业满分换算"
-    KeepGrades "Keep existing grades in the gradebook" "保留成绩册中已有的成绩"
-    WriteZeros "Give zeros even if the problem may contain a mistake" "即使题目可能有误也给出 0 分"
+    KeepGrades "Keep grades that were entered by hand" "保留手动录入的成绩"
     FilePattern "File pattern" "文件匹配模式"
     FilePatternHelp
         "A regular expression that selects each student's main file. For example, for Moodle:"
@@ -34,6 +34,11 @@ labels! {
     GradingLanguageHelp "By default, it's detected from the file extension." "默认由文件扩展名决定。"
     GradingLanguageOptions "Language options" "语言选项"
     GradeHandIns "Grade the hand-ins" "为作业评分"
+    SimilarCourse "Create a second course with this name?" "要再创建一门同名课程吗？"
+    SimilarCourseHelp
+        "There's already a course named {}, which differs only in letter case. The two wouldn't share any results."
+        "已有名为 {} 的课程，两者仅大小写不同，成绩不会合并。"
+    CreateCourse "Create the course" "创建课程"
     GradingSends "Sending and reading the files…" "正在发送并读取文件…"
     GradingJudges "Hand-ins judged: {}. Keep this page open." "已评测的作业：{}。请保持本页面打开。"
     GradingWaits
@@ -57,12 +62,19 @@ labels! {
     GradingFileChanged "The file {} has changed or moved. Choose it again." "文件 {} 已更改或移动，请重新选择。"
     HandInCount "1 hand-in|{} hand-ins" "作业：{} 份"
     HandInsToCheck "1 needs your attention|{} need your attention" "缺少成绩或成绩存疑：{} 份"
-    ReportWillBeLost "Replace the report?" "替换当前报告？"
-    ReportWillBeLostHelp
-        "You haven't downloaded both the grades and the feedback yet. To get this report back, grade the same files \
-         again."
-        "您尚未下载它的两个文件。如需再次查看，请重新发送相同的文件。"
-    CheckTheProblem "Check the problem before you use these grades" "使用这些成绩之前，请先检查题目"
+    StoredGradings "Saved gradings" "已保存的评分"
+    CourseOrContest "Course or contest" "课程或比赛"
+    LastGraded "Last graded" "最近评分时间"
+    GradingReport "Report" "报告"
+    OpenGrading "Open" "打开"
+    StudentsFeedback "Feedback" "反馈"
+    FillGradebook "Fill in the gradebook" "填写成绩册"
+    FillGradebookHelp
+        "Choose a fresh gradebook in the form above first. You don't need the hand-ins."
+        "请先在上方的表单中选择新下载的成绩册，无需再提供学生作业。"
+    FillingNeedsGradebook "Choose a file for “Gradebook” first." "请先为“成绩册”选择文件。"
+    CheckTheProblem "Check the problem to get the missing grades" "请先检查题目，才能得到缺少的成绩"
+    ConfirmProblem "The problem is right: release the grades" "题目无误，给出成绩"
     UncheckedOutputs
         "The expected outputs haven't been checked, because the problem doesn't have a model solution that can be \
          run. You can add one in this folder:"
@@ -98,9 +110,6 @@ labels! {
     CaseNumbersHelp
         "In the students' feedback, secret cases are identified only by number."
         "学生的反馈中，保密测试点只显示编号。"
-    ReportIsNotKept
-        "This report isn't saved, so download both files before you leave the page."
-        "本报告不会保存，请在离开页面之前下载这两个文件。"
     DownloadGrades "Download the grades" "下载成绩"
     DownloadFeedback "Download the feedback" "下载反馈"
     GradesAreInColumn "The grades are in the “{}” column." "成绩位于“{}”列。"

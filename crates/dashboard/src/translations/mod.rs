@@ -23,8 +23,10 @@ macro_rules! wording {
 }
 
 pub(crate) mod actors;
+mod administration;
 mod common;
 mod cutover;
+mod encodings;
 mod grading;
 pub(crate) mod history;
 mod judgings;

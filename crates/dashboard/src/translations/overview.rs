@@ -22,6 +22,12 @@ labels! {
     WaitsSince "since {}" "提交于 {}"
     SlotsBusy "{} of {} slots busy" "已占用 {} / {}"
     NeedsObserverKey "no observer key" "需要观察者密钥"
+    JudgerIsNotResponding "Not responding" "没有响应"
+    JudgeStatusIsMissing "no current status" "没有最新状态"
+    JudgeStatusIsMissingHelp "The judge hasn't reported its status recently. The notices show any known cause."
+        "评测后端最近没有报告状态。如有故障，通知中会说明原因。"
+    MayBeDelayedBy "This may be delaying it:" "可能的延迟原因："
+    MostSentWithin "95% sent within" "95% 发出前等待不超过"
 
     // Charts.
     Charts "Charts" "图表"

@@ -31,4 +31,13 @@ labels! {
     UnfinishedAreLeftOut "Unfinished submissions, which are left out and keep their verdict: {}." "有 {} 个提交尚未完成，将被排除并保持原结果。"
     CancelItem "Cancel the comparison of submission {}" "撤回提交 {} 的比较"
     CancelItemAsks "It keeps its verdict, and the batch continues without it." "该提交保持原结果，批次不再等待它。"
+    LeftOutAreNotCounted "Submissions that were left out, and aren't counted here: {}"
+        "被排除、未计入此处的提交：{} 个"
+    ComparisonIsStale "Problem {} has changed. This comparison used version {}, but the current version is {}."
+        "题目 {} 已修改。此比较使用的是版本 {}，而当前版本为 {}。"
+    ComparisonIsStaleAdvice "Its verdicts may be wrong now, so it can't be applied. Compare again, and discard this one."
+        "其结果可能已不正确，因此不能应用。请重新比较，并放弃此比较。"
+    CompareAgain "Compare again" "重新比较"
+    BatchLaneIsPaused "Lane {} is paused, so these rejudges wait until an operator resumes it."
+        "通道 {} 已暂停，操作员恢复后这些重判才会继续。"
 }

@@ -12,6 +12,7 @@ labels! {
     NoResultsYet "There are no results yet. They'll appear here as submissions are judged." "还没有成绩。成绩来自提交。"
     ResultSolved "Solved" "已通过"
     ResultUnsolved "Not solved" "未通过"
+    ResultWithheld "Withheld" "暂不给分"
     ResultUnjudged "Unjudged" "待评测"
     AttemptsBefore "attempts before: {}" "此前尝试：{}"
     AttemptsInAll "attempts: {}" "尝试：{}"
@@ -24,6 +25,7 @@ labels! {
     ResultsAreInParts "The table is too large to sort as a whole. The order and the counts cover only these {} users."
         "表格过大，无法整体排序；顺序和统计仅涵盖这 {} 位用户。"
     SolvedBy "solved by {}" "{} 人通过"
+    ResultCombined "from several submissions" "来自多次提交"
     ResultOutdated "older version" "旧版本"
     ResultsAreOutdated "Users with results from an older version of the problem: {}."
         "{} 位用户的成绩来自该题的旧版本。"
@@ -56,4 +58,7 @@ labels! {
     EraseSimilarUsers "These IDs may belong to the same person, but they won't be erased:" "以下编号可能属于同一个人，但不会被删除："
     EraseIsRunning "Erasing. Keep this page open until it finishes." "正在删除，完成前请勿关闭页面。"
     EraseIsFinished "The user has been erased." "用户数据已删除。"
+    EraseIsFinishedIn "The user has been erased from {}." "{} 中的该用户数据已删除。"
+    EraseLeavesOthers "The user's data outside this course or contest isn't erased. Submissions that remain: {}"
+        "该用户在此课程或比赛之外的数据不会被删除。保留的提交：{} 个"
 }

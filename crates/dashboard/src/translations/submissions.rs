@@ -72,5 +72,8 @@ labels! {
     SameVerdictApplied "Additional submissions that keep their verdicts but get the new tests and results: {}." "另有 {} 个提交结果不变，但将采用新的测试数据和评测详情。"
     ArrivedMeanwhile "Submissions that arrived after this batch started and still use the old tests: {}." "有 {} 个提交在此批次开始后到达，仍使用旧的测试数据。"
     RejudgeArrived "To rejudge them too, start another batch for everything submitted since this one started. These are the newest:" "如需重判它们，请为此批次开始后的提交新建一个批次。最新的有："
+    MissedByBatch "Submissions that came too late for this batch and still use an older version of the problem: {}." "有 {} 个提交未赶上此批次，仍使用题目的旧版本。"
+    RejudgeMissed "To rejudge them too, start another batch for the submissions that were judged with an older version. These are the newest:" "如需重判它们，请为使用旧版本评测的提交新建一个批次。最新的有："
+    ProblemChangedSinceVerdict "The problem has changed since this verdict. Its current version is {}." "得出此评测结果后题目已更改，当前版本为 {}。"
     NoMatchingDifference "No differences match." "没有匹配的差异。"
 }

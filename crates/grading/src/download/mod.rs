@@ -1,6 +1,5 @@
 //! Where the hand-ins are read: in the teacher's folder, or in a temporary one with the files of a zip.
 
-mod code_pages;
 pub mod file_types;
 pub mod outer_folders;
 pub mod paths;
@@ -11,6 +10,7 @@ pub mod zips;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use judge_relay_judging::encoding::Encoding;
 use judge_relay_package::Input;
 
 use self::temporary_folder::TemporaryFolder;
@@ -21,46 +21,60 @@ pub enum DownloadError {
     NoTemporaryFolder { zip: PathBuf, cause: io::ErrorKind },
     #[error("{zip} cannot be unpacked: {error}. Download it again, or in parts")]
     BadZip { zip: PathBuf, error: judge_relay_package::Error },
+    /// A student's name may be among them, so none of the hand-ins is graded.
+    #[error("{0}; name the encoding of the computer that made the zip with --encoding")]
+    UnreadableName(judge_relay_package::Error),
 }
 
 pub struct Download {
     /// What messages call the folder or zip.
     pub given: PathBuf,
-    /// Whether the zip's names are not UTF-8, so that a student's may be misread.
-    pub has_guessed_names: bool,
+    /// The encoding of the files and the names in zips that aren't UTF-8.
+    pub encoding: Option<Encoding>,
     folder: PathBuf,
-    _unpacked: Option<TemporaryFolder>,
+    unpacked: Option<TemporaryFolder>,
 }
 
 impl Download {
-    /// A zip may put `bytes_max` into the temporary folder. If its names are not UTF-8, the text of the `gradebook`
-    /// helps to read them.
-    pub fn open(input: Input, bytes_max: u64, gradebook: impl FnOnce() -> String) -> Result<Download, DownloadError> {
+    /// A zip may put `bytes_max` into the temporary folder.
+    pub fn open(input: Input, bytes_max: u64, encoding: Option<Encoding>) -> Result<Download, DownloadError> {
         let given = match &input {
             Input::Local(path) if path.is_dir() => {
                 let folder = path.clone();
-                return Ok(Download { given: path.clone(), has_guessed_names: false, folder, _unpacked: None });
+                return Ok(Download { given: path.clone(), encoding, folder, unpacked: None });
             }
             Input::Local(path) => path.clone(),
             Input::Uploaded(_) => PathBuf::from("hand-ins.zip"),
         };
         let unpacked = TemporaryFolder::create()
             .map_err(|error| DownloadError::NoTemporaryFolder { zip: given.clone(), cause: error.kind() })?;
-        let mut has_guessed_names = false;
-        let read_names = |paths: &[&[u8]]| {
-            has_guessed_names = true;
-            code_pages::read_paths(paths, &gradebook())
-        };
-        judge_relay_package::unpack(input, unpacked.path(), bytes_max, zips::needed_bytes, read_names)
-            .map_err(|error| DownloadError::BadZip { zip: given.clone(), error })?;
-        Ok(Download { given, has_guessed_names, folder: unpacked.path().to_owned(), _unpacked: Some(unpacked) })
+        judge_relay_package::unpack(input, unpacked.path(), bytes_max, zips::needed_bytes, encoding).map_err(
+            |error| match error {
+                judge_relay_package::Error::UnreadableName(_) => DownloadError::UnreadableName(error),
+                _ => DownloadError::BadZip { zip: given.clone(), error },
+            },
+        )?;
+        Ok(Download { given, encoding, folder: unpacked.path().to_owned(), unpacked: Some(unpacked) })
     }
 
     /// Continues within the folders that are around a platform's files.
     pub fn enter_outer_folders(&mut self) {
-        let outer = outer_folders::around_download(&self.folder);
-        self.folder.extend(&outer);
-        self.given.extend(&outer);
+        self.enter(&outer_folders::around_download(&self.folder));
+    }
+
+    /// Continues within the folder that a teacher has zipped, if the students' files aren't at the top.
+    pub fn enter_collection(&mut self) {
+        self.enter(&outer_folders::around_collection(&self.folder));
+    }
+
+    fn enter(&mut self, outer: &Path) {
+        self.folder.extend(outer);
+        self.given.extend(outer);
+    }
+
+    /// A teacher's working folder may have their own files next to the hand-ins. A zip is packed for the grading.
+    pub fn may_have_own_files(&self) -> bool {
+        self.unpacked.is_none()
     }
 
     pub fn folder(&self) -> &Path {

@@ -23,6 +23,14 @@ pub(super) fn around_download(top: &Path) -> PathBuf {
     innermost_with_students.or_else(|| levels.iter().find(may_have_hand_ins)).cloned().unwrap_or_default()
 }
 
+/// The same for a teacher's own collection. A folder with a main file is one student's project, and not the class.
+pub(super) fn around_collection(top: &Path) -> PathBuf {
+    let levels = successors(Some(PathBuf::new()), |outer| Some(outer.join(only_folder(&top.join(outer))?)));
+    let is_main = |name: &PathBuf| name.file_stem().is_some_and(|stem| stem.eq_ignore_ascii_case("main"));
+    let is_class = |names: Vec<PathBuf>| names.len() > 1 && !names.iter().any(is_main);
+    levels.last().filter(|outer| is_class(names_in(&top.join(outer)))).unwrap_or_default()
+}
+
 /// The name of the folder's only entry, if that is a folder, and is not clearly a hand-in.
 fn only_folder(folder: &Path) -> Option<PathBuf> {
     let mut names = names_in(folder);
@@ -38,7 +46,7 @@ pub fn holds_class(file: &Path) -> bool {
     if !zips::is_zip(file) {
         return students(&names_in(&file.join(around_download(file)))) > 1;
     }
-    let members = zips::members(file).unwrap_or_default();
+    let members = zips::members(file, None).unwrap_or_default();
     let within = members.iter().filter_map(|member| member.strip_prefix(file).ok());
     students(&Vec::from_iter(within.flat_map(Path::iter))) > 1
 }
@@ -87,6 +95,19 @@ mod tests {
             (&["ann/src/a.py"], ""),
         ] {
             assert_eq!(around_download(folder_with(files).path()), Path::new(outer), "{files:?}");
+        }
+    }
+
+    #[test]
+    fn a_zipped_collection_is_not_one_student() {
+        for (files, outer) in [
+            (&["week2/ann.py", "week2/bob/main.py", "__MACOSX/._week2"][..], "week2"),
+            (&["cs1/week2/ann.zip", "cs1/week2/bob.zip"], "cs1/week2"),
+            (&["ann.py", "bob.py"], ""),
+            (&["ann/twice.py"], ""),
+            (&["ann/src/Main.java", "ann/src/Stack.java"], ""),
+        ] {
+            assert_eq!(around_collection(folder_with(files).path()), Path::new(outer), "{files:?}");
         }
     }
 

@@ -171,6 +171,12 @@ fn readings(path: &str) -> impl Iterator<Item = PlatformPath<'_>> {
     std::iter::successors(all.next(), move |last| if last.layout.is_ambiguous { all.next() } else { None })
 }
 
+/// A layout that reads the platform's gradebook in the same way as that of the download did.
+pub fn layout(platform: Platform, is_anonymous: bool) -> Option<&'static Layout> {
+    let mut all = LAYOUTS.iter().map(|(layout, _)| *layout).chain([&ANONYMOUS_MOODLE]);
+    all.find(|layout| layout.platform == platform && layout.is_anonymous == is_anonymous)
+}
+
 /// The platform that explains most of these relative paths. Canvas loses a tie, because its names are ambiguous.
 pub fn likeliest(paths: &[String]) -> Option<Platform> {
     let fitting = |platform: &Platform| paths.iter().filter(|path| platform.recognise(path).is_some()).count();

@@ -1,14 +1,17 @@
-//! Reads a student's zip like a folder. A file within it has a path such as `ann/homework.zip/src/main.py`.
+//! Reads a student's zip or tar file like a folder; "zip" stands for both here.
+//! A file within it has a path such as `ann/homework.zip/src/main.py`.
 
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use judge_relay_judging::encoding::Encoding;
 use judge_relay_judging::job::SOURCE_BYTES_MAX;
 use judge_relay_judging::languages::language_of_extension;
-use judge_relay_package::Archive;
+use judge_relay_package::{Archive, SourceText, stem_of_tar};
 
-use super::paths::folder;
+use super::file_types::has_zip_extension;
+use super::paths::{composed, file_name, folder, stem};
 
 /// A source may shrink when it is converted to UTF-8.
 pub const FILE_BYTES_MAX: usize = 4 * SOURCE_BYTES_MAX;
@@ -29,8 +32,14 @@ pub enum ReadError {
     Io { file: PathBuf, error: io::Error },
 }
 
+/// Whether the file is an archive that we can read.
 pub fn is_zip(file: &Path) -> bool {
-    file.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("zip"))
+    has_zip_extension(file) || stem_of_tar(&file.to_string_lossy()).is_some()
+}
+
+/// The path without its extension, which can have two parts for a tar file.
+pub fn without_extension(path: &str) -> &str {
+    stem_of_tar(path).unwrap_or_else(|| stem(path))
 }
 
 /// How much of a download's file must be unpacked. The beginning of a large one shows that it cannot be submitted.
@@ -45,8 +54,8 @@ pub fn is_bulk(path: &str) -> bool {
 }
 
 /// The paths of the files in a zip. A few sources stand for all its [bulk](is_bulk).
-pub fn members(zip: &Path) -> Result<Vec<PathBuf>, ReadError> {
-    let (bulk, own): (Vec<_>, Vec<_>) = Archive::open(zip)?.paths().partition(|path| is_bulk(path));
+pub fn members(zip: &Path, encoding: Option<Encoding>) -> Result<Vec<PathBuf>, ReadError> {
+    let (bulk, own): (Vec<_>, Vec<_>) = Archive::open(zip, encoding)?.paths().partition(|path| is_bulk(path));
     let is_source = |path: &&String| path.rsplit('.').next().and_then(language_of_extension).is_some();
     let examples = bulk.iter().filter(is_source).take(BULK_SOURCES_LISTED);
     Ok(own.iter().chain(examples).map(|path| zip.join(path)).collect())
@@ -64,18 +73,33 @@ pub fn on_disk(file: &Path) -> &Path {
 }
 
 /// Reads the files of one hand-in. It keeps the last zip open, whose list of entries may be large.
-#[derive(Default)]
-pub struct Reader(Option<(PathBuf, Archive)>);
+pub struct Reader {
+    encoding: Option<Encoding>,
+    last_zip: Option<(PathBuf, Archive)>,
+}
 
 impl Reader {
-    pub fn read(&mut self, file: &Path) -> Result<Vec<u8>, ReadError> {
+    pub fn new(encoding: Option<Encoding>) -> Reader {
+        Reader { encoding, last_zip: None }
+    }
+
+    /// The text as it's submitted, with U+FFFD for any invalid bytes.
+    pub fn read(&mut self, file: &Path) -> Result<String, ReadError> {
+        Ok(self.decode(file)?.text)
+    }
+
+    pub fn decode(&mut self, file: &Path) -> Result<SourceText, ReadError> {
+        Ok(SourceText::decode(file_name(&composed(file)), &self.bytes(file)?, self.encoding))
+    }
+
+    fn bytes(&mut self, file: &Path) -> Result<Vec<u8>, ReadError> {
         if file.ends_with(FOLDER_MARKER) {
             return Ok(Vec::new());
         }
         let Some((zip, member)) = split(file) else { return read_from_disk(file) };
-        let (_, archive) = match self.0.take().filter(|(last, _)| last == zip) {
-            Some(open) => self.0.insert(open),
-            None => self.0.insert((zip.to_owned(), Archive::open(zip)?)),
+        let (_, archive) = match self.last_zip.take().filter(|(last, _)| last == zip) {
+            Some(open) => self.last_zip.insert(open),
+            None => self.last_zip.insert((zip.to_owned(), Archive::open(zip, self.encoding)?)),
         };
         archive.read(&member.to_string_lossy(), FILE_BYTES_MAX).map_err(ReadError::Zip)
     }

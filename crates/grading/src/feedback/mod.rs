@@ -4,18 +4,19 @@ use std::collections::{BTreeMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use crate::download::file_types::has_zip_extension;
 use crate::download::{Download, platforms, zips};
 use crate::grades::outcome::{Grade, Outcome};
 use crate::grades::rounded;
 use crate::hand_ins::files::{Program, plain_files};
 use crate::output_file;
 
-pub const NO_GRADE: &str = "This hand-in has no automatic grade.";
+const NO_GRADE: &str = "This hand-in has no automatic grade.";
 const FILE_NAME: &str = "feedback.txt";
 
 /// Whether the feedback goes into a zip, and not into a folder.
 pub fn is_zipped(target: &Path) -> bool {
-    zips::is_zip(target) && !target.is_dir()
+    has_zip_extension(target) && !target.is_dir()
 }
 
 pub struct FeedbackFile {

@@ -23,6 +23,8 @@ pub enum GradebookError {
         "no hand-in of {download} has its number in a row of {file}. Both must be from one assignment, without groups"
     )]
     OtherAssignment { file: PathBuf, download: PathBuf },
+    #[error("{file} has no row for any student of this grading. Both must be from one assignment, without groups")]
+    OtherGrading { file: PathBuf },
 }
 
 /// A fault of the file. `columns` is a list of quoted names.

@@ -9,6 +9,7 @@ mod summary;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use judge_relay_judging::encoding::Encoding;
 use judge_relay_judging::problem::scoring::Points;
 use judge_relay_tabular::{Sheet, quoted};
 
@@ -19,6 +20,7 @@ pub use self::summary::Summary;
 use crate::download::Download;
 use crate::download::platforms::{Layout, Platform, PlatformPath};
 use crate::grades::assignment::{Assignment, Cell, Lock, Policy, Student, are_alike};
+use crate::grades::hand_in::HandIn;
 use crate::grades::outcome::Outcome;
 use crate::grades::rounded;
 use crate::hand_ins::files::Found;
@@ -49,18 +51,13 @@ impl Gradebook {
     pub fn read(
         file: &Path,
         content: &[u8],
+        encoding: Option<Encoding>,
         cells_max: usize,
         options: Options<'_>,
     ) -> Result<Gradebook, GradebookError> {
-        let sheet = Sheet::read_at_most(content, cells_max).map_err(SheetError::Unreadable);
+        let sheet = Sheet::read_at_most(content, encoding, cells_max).map_err(SheetError::Unreadable);
         let gradebook = sheet.and_then(|sheet| Gradebook::of(sheet, options));
         gradebook.map_err(|error| GradebookError::Sheet { file: file.to_owned(), error })
-    }
-
-    /// The text of all cells of a file; empty if it cannot be read.
-    pub fn text_of(content: &[u8], cells_max: usize) -> String {
-        let rows = Sheet::read_at_most(content, cells_max).map(|sheet| sheet.rows).unwrap_or_default();
-        rows.into_iter().map(|row| row.cells.join(",") + "\n").collect()
     }
 
     pub(crate) fn of(sheet: Sheet, options: Options<'_>) -> Result<Gradebook, SheetError> {
@@ -107,6 +104,12 @@ impl Gradebook {
         Ok(())
     }
 
+    /// The same for the hand-ins of a stored grading.
+    pub fn check_stored(&self, file: &Path, hand_ins: &[HandIn]) -> Result<(), GradebookError> {
+        let has_row = |one: &HandIn| one.number.is_some_and(|number| self.assignment.students.contains_key(&number));
+        if hand_ins.iter().any(has_row) { Ok(()) } else { Err(GradebookError::OtherGrading { file: file.to_owned() }) }
+    }
+
     /// The name of a Moodle group that has one of these paths.
     fn find_group<'a>(&self, paths: &[PlatformPath<'a>]) -> Option<&'a str> {
         moodle::find_group(&self.sheet, self.columns.grade, &self.assignment, paths)
@@ -116,12 +119,10 @@ impl Gradebook {
     pub fn fill(&self, outcomes: &[Outcome<'_>]) -> String {
         let mut sheet = self.sheet.clone();
         let separator = if self.columns.has_decimal_comma { "," } else { "." };
-        for (student, points) in outcomes.iter().filter_map(|outcome| outcome.student.zip(outcome.points())) {
-            if student.cell == Cell::Empty || !self.assignment.policy.keeps_grades {
-                // Rounding must not exceed a maximum that has more decimals.
-                let points = rounded(points).min(self.assignment.maximum.max(points));
-                sheet.rows[student.row].cells[self.columns.grade] = points.to_string().replace('.', separator);
-            }
+        for (student, points) in outcomes.iter().filter_map(|outcome| outcome.student.zip(outcome.written())) {
+            // Rounding must not exceed a maximum that has more decimals.
+            let points = rounded(points).min(self.assignment.maximum.max(points));
+            sheet.rows[student.row].cells[self.columns.grade] = points.to_string().replace('.', separator);
         }
         for row in &mut sheet.rows {
             self.columns.ignored.iter().for_each(|column| guard_formula(&mut row.cells[*column]));
@@ -139,9 +140,6 @@ impl Gradebook {
 
     fn warnings(&self, outcomes: &[Outcome<'_>]) -> Vec<String> {
         let Assignment { maximum, policy, ref students } = self.assignment;
-        let of_encoding = self.sheet.guessed_word.as_ref().map(|word| {
-            format!("the gradebook is not in UTF-8. If {} looks wrong, save it as \"CSV UTF-8\"", quoted(word))
-        });
         let has_text = |column: &usize| self.sheet.rows.iter().any(|row| !row.cells[*column].trim().is_empty());
         let of_comments = self.columns.comments.clone().filter(has_text).map(|column| {
             format!(
@@ -170,7 +168,13 @@ impl Gradebook {
                  students, and enter their 0 with \"Quick grading\": {zeros}"
             )
         });
-        of_encoding.into_iter().chain(of_comments).chain(of_locks).chain(of_points).chain(of_zeros).collect()
+        let without_grade = outcomes.iter().filter(|one| one.lacks_grade()).filter_map(|one| one.student);
+        let stale = without_grade.filter(|student| matches!(student.cell, Cell::Points(_)));
+        let stale = Vec::from_iter(stale.map(Student::label)).join(", ");
+        let of_stale = (!stale.is_empty()).then(|| {
+            format!("these students don't get a grade now, but their cells still contain an earlier one: {stale}")
+        });
+        of_comments.chain([of_locks, of_points, of_zeros, of_stale].into_iter().flatten()).collect()
     }
 }
 

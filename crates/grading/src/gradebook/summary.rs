@@ -18,7 +18,7 @@ pub struct Summary {
     pub filled: usize,
     /// Students who have handed in, and get no grade.
     pub not_filled: Vec<Note>,
-    /// Students whose other grade stays because of `--keep-grades`.
+    /// Students whose other grade stays, because we didn't write it.
     pub kept: Vec<Note>,
     /// Hand-ins that match no row.
     pub without_row: Vec<Note>,
@@ -70,12 +70,15 @@ impl Summary {
         lines
     }
 
-    /// With the one about replaced grades.
+    /// With those about replaced and kept grades.
     pub fn all_warnings(&self) -> Vec<String> {
         let mut warnings = self.warnings.clone();
         if !self.replaced.is_empty() {
-            let count = self.replaced.len();
-            warnings.push(format!("grades replaced: {count}. To fill only empty cells, use --keep-grades"));
+            warnings.push(format!("grades replaced: {}", self.replaced.len()));
+        }
+        if !self.kept.is_empty() {
+            let students = Vec::from_iter(self.kept.iter().map(|note| note.subject.as_str())).join(", ");
+            warnings.push(format!("these students keep a grade that was entered by hand: {students}"));
         }
         warnings
     }

@@ -1,7 +1,7 @@
 //! Gradebooks as texts, and what they become.
 
 use super::*;
-use crate::grades::hand_in::{Gap, HandIn, Score};
+use crate::grades::hand_in::{Gap, HandIn, OwnGrades, Score};
 use crate::grades::table::{Row, Table};
 use crate::projects::causes::{Cause, Diagnosis, Loss};
 use crate::projects::graded::Withheld;
@@ -85,7 +85,7 @@ fn a_row_gets_the_grade_of_its_number() {
             "no hand-in from Cy Wu (Participant 53)",
             "warning: Moodle 5.3 does not import a grade of 0, so the cell stays as it was. After the upload, check \
              these students, and enter their 0 with \"Quick grading\": Ann Lee (Participant 51)",
-            "warning: grades replaced: 1. To fill only empty cells, use --keep-grades",
+            "warning: grades replaced: 1",
         ]
     );
 }
@@ -103,8 +103,10 @@ fn a_doubtful_cell_stays() {
     ] {
         let (grades, lines) = fill(&gradebook, [(1, hand_in)]);
         assert!(grades == ["2"] && lines.concat().contains(why), "{why}: {grades:?} {lines:?}");
+        assert!(lines.concat().contains("still contain an earlier one: Ann A Lee"), "{why}: {lines:?}");
     }
-    assert_eq!(fill(&gradebook, [(1, with_gap(12.0))]).0, ["12"]);
+    let (grades, lines) = fill(&gradebook, [(1, with_gap(12.0))]);
+    assert!(grades == ["12"] && !lines.concat().contains("an earlier one"), "{grades:?} {lines:?}");
 }
 
 #[test]
@@ -231,6 +233,27 @@ fn kept_and_locked_grades_stay() {
         let gradebook = only_ann(cells, Policy { keeps_grades, scales: false }).unwrap();
         let (grades, lines) = fill(&gradebook, [(1, hand_in(Some("Ann"), 6.0))]);
         assert!(grades == [grade] && lines[0].starts_with(line), "{cells}: {grades:?} {lines:?}");
+    }
+}
+
+#[test]
+fn only_a_grade_of_ours_is_replaced() {
+    let written = OwnGrades { written: vec![Points { millionths: 4_170_000 }], ..OwnGrades::default() };
+    let earlier = OwnGrades { earlier_scores: Vec::from_iter(hand_in(None, 3.0).best), ..OwnGrades::default() };
+    for (own_grades, cell, grade) in [
+        (&written, "4.17", "6"),
+        (&written, "4.2", "4.2"),
+        (&written, "EX", "EX"),
+        (&earlier, "3.00", "6"),
+        // The earlier release may have scaled it.
+        (&earlier, "25.00", "6"),
+        (&earlier, "4.17", "4.17"),
+    ] {
+        let gradebook = only_ann(&format!("{cell},100,Yes"), Policy { keeps_grades: true, scales: false }).unwrap();
+        let ann = HandIn { own_grades: own_grades.clone(), ..hand_in(Some("Ann"), 6.0) };
+        let (grades, lines) = fill(&gradebook, [(1, ann)]);
+        assert_eq!(grades, [grade]);
+        assert_eq!(lines.concat().contains("entered by hand: Ann (Participant 1)"), grade == cell, "{lines:?}");
     }
 }
 

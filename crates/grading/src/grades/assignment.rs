@@ -16,7 +16,7 @@ pub struct Assignment {
 pub struct Policy {
     /// `--scale`
     pub scales: bool,
-    /// `--keep-grades`
+    /// `--keep-grades`: only an empty cell, or one with a grade of ours, gets a new grade.
     pub keeps_grades: bool,
 }
 

@@ -1,4 +1,4 @@
-//! What's known about the problem's current version, apart from the hand-ins.
+//! What's known about the problem's current version, apart from the download.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,6 +8,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use super::proof::Condition;
 use crate::projects::graded::{CaseResult, Graded};
 
 #[derive(Default)]
@@ -17,21 +18,25 @@ pub struct Evidence {
     pub drivers: BTreeMap<String, String>,
     /// The languages in which this version has accepted a submission.
     pub accepted_languages: BTreeSet<String>,
-    /// The problem's own solutions that have been judged or should have been.
-    pub solutions: Vec<Solution>,
+    /// The number of the course's students whom this version has judged, and the number that it has accepted.
+    pub students: usize,
+    pub accepted_students: usize,
+    /// The model solutions that can be run.
+    pub models: Vec<Solution>,
     /// Why some of those have no verdict, as far as that's known.
     pub obstacles: Vec<String>,
+    /// The conditions that the teacher has confirmed for this version and course.
+    pub confirmed: BTreeSet<Condition>,
 }
 
-/// One of the problem's own solutions, with its newest result.
+/// A model solution, with its newest result.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Solution {
     pub path: String,
     pub language: String,
-    pub label: Label,
     pub verdict: Option<Verdict>,
     pub submission_id: Option<Uuid>,
-    /// Only for a model solution.
+    /// Empty unless it has failed.
     pub cases: Vec<CaseResult>,
     /// What the compiler, the checker or the program said about a failure.
     pub message: String,
@@ -47,68 +52,34 @@ pub struct Unchecked {
     pub drivers: Vec<String>,
 }
 
-/// The programs that one part of the problem can affect. Only they can vouch for it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Scope<'a> {
-    Everyone,
-    Driver(&'a str),
-}
-
 impl Solution {
-    pub(super) fn is_model(&self) -> bool {
-        self.label == Label::Accepted
-    }
-
     pub(super) fn is_accepted(&self) -> bool {
         self.verdict == Some(Verdict::Accepted)
     }
 
-    /// The numbers of the cases that it ran and failed.
-    pub(super) fn failed_cases(&self) -> impl Iterator<Item = usize> {
-        self.cases.iter().zip(1..).filter(|(result, _)| **result == CaseResult::Failed).map(|(_, number)| number)
+    /// Whether its output was rejected.
+    pub(super) fn is_wrong(&self) -> bool {
+        self.verdict.is_some_and(|verdict| Label::WrongAnswer.agrees_with(verdict))
     }
 }
 
 impl Evidence {
-    /// The narrowest scope that a language is in.
-    pub(super) fn scope_of(&self, language: &str) -> Scope<'_> {
-        self.drivers.get(language).map_or(Scope::Everyone, |driver| Scope::Driver(driver))
+    pub(super) fn driver_of(&self, language: &str) -> Option<&str> {
+        self.drivers.get(language).map(String::as_str)
     }
 
-    pub(super) fn is_in(&self, scope: Scope<'_>, language: &str) -> bool {
-        scope == Scope::Everyone || self.scope_of(language) == scope
-    }
-
-    /// The drivers that these hand-ins use, by language.
-    pub(super) fn drivers_of<'g>(&self, class: impl Iterator<Item = &'g Graded>) -> BTreeSet<&str> {
-        class.filter_map(|one| self.drivers.get(&one.language)).map(String::as_str).collect()
-    }
-
-    pub(super) fn models(&self, scope: Scope<'_>) -> impl Iterator<Item = &Solution> {
-        self.solutions.iter().filter(move |one| one.is_model() && self.is_in(scope, &one.language))
-    }
-
-    /// Whether a model solution or a submission was accepted.
-    pub(super) fn is_proven(&self, scope: Scope<'_>) -> bool {
-        self.models(scope).any(Solution::is_accepted)
-            || self.accepted_languages.iter().any(|language| self.is_in(scope, language))
-    }
-
-    /// Whether a model solution passes the case with this number. A wrong solution could match a wrong expected output.
-    pub(super) fn vouches_for(&self, scope: Scope<'_>, number: usize) -> bool {
-        self.models(scope).any(|model| model.cases.get(number - 1).is_some_and(|result| result.has_credit()))
-    }
-
-    pub fn has_unproven_driver(&self, language: &str) -> bool {
-        self.drivers.contains_key(language) && !self.is_proven(self.scope_of(language))
+    /// Whether a model solution or a submission that uses this driver was accepted.
+    pub(super) fn has_accepted_with(&self, driver: &str) -> bool {
+        let of_models = self.models.iter().filter(|model| model.is_accepted()).map(|model| &model.language);
+        of_models.chain(&self.accepted_languages).any(|language| self.driver_of(language) == Some(driver))
     }
 
     pub fn unchecked(&self, graded: &[Graded]) -> Unchecked {
-        let lacks_model = |scope| self.models(scope).next().is_none();
-        let mut drivers = self.drivers_of(graded.iter());
-        drivers.retain(|driver| lacks_model(Scope::Driver(driver)) && self.has_unproven_driver(driver));
+        let has_model = |driver: &str| self.models.iter().any(|model| self.driver_of(&model.language) == Some(driver));
+        let mut drivers = BTreeSet::from_iter(graded.iter().filter_map(|one| self.driver_of(&one.language)));
+        drivers.retain(|driver| !has_model(driver) && !self.has_accepted_with(driver));
         Unchecked {
-            expected_outputs: lacks_model(Scope::Everyone),
+            expected_outputs: self.models.is_empty(),
             drivers: drivers.into_iter().map(str::to_owned).collect(),
         }
     }

@@ -4,18 +4,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use judge_relay_judging::problem::scoring::Points;
+use serde::{Deserialize, Serialize};
 use unicode_normalization::char::is_combining_mark;
 use uuid::Uuid;
 
-use crate::download::Download;
+use super::outcome::NoGrade;
 use crate::download::platforms::{Layout, PlatformPath};
+use crate::download::{Download, zips};
 use crate::hand_ins::skip::Skip;
 use crate::projects::causes::Diagnosis;
 use crate::projects::doubts::Doubt;
-use crate::projects::graded::{Caveat, Graded, Withheld};
+use crate::projects::graded::{Graded, Withheld};
 
 /// The result of a program. The better one is the greater.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 pub struct Score {
     /// `None` for a pass-fail problem.
     pub points: Option<Points>,
@@ -40,7 +42,7 @@ impl Score {
 }
 
 /// Why a hand-in may deserve more than its best score.
-#[derive(Clone, Debug, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, thiserror::Error)]
 pub enum Gap {
     #[error("a file of the hand-in was skipped: {0}")]
     Skipped(String),
@@ -48,44 +50,74 @@ pub enum Gap {
     Unjudged,
     #[error("the grade may be too low: {0}")]
     Doubted(String),
+    /// Its other tries weren't submitted, and nothing looked for doubts.
+    #[error("its submission was excluded or unjudged when it was graded; grade it again")]
+    Unfinished,
 }
 
-/// What has become of one student's files.
+/// The grades that a student's cell may have from us, rather than from the teacher.
 #[derive(Clone, Debug, Default)]
+pub struct OwnGrades {
+    pub written: Vec<Points>,
+    /// Earlier releases didn't record their grades, so any grade that follows from one of these is ours.
+    pub earlier_scores: Vec<Score>,
+}
+
+/// What has become of one student's files. A stored grading has its JSON, without what follows from the verdict.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct HandIn {
     /// What the teacher calls the student.
     pub student: String,
     /// The users of its submissions. Only a pattern can find more than one.
     pub users: BTreeSet<String>,
+    /// The user whose submission counts, or else the one whose files were skipped.
+    pub user: Option<String>,
     /// The student's number in the gradebook.
     pub number: Option<u64>,
     /// The student's name in the paths, if it can be compared with that in the gradebook.
     pub name: Option<String>,
     /// A path of it, for messages.
     pub file: String,
+    #[serde(skip)]
     pub best: Option<Score>,
     /// The submission with the best score, or else any.
+    #[serde(skip)]
     pub submission_id: Option<Uuid>,
     /// Names the start, if the teacher may expect another one.
     pub choice: Option<String>,
+    #[serde(skip)]
     pub diagnosis: Diagnosis,
-    pub caveat: Option<Caveat>,
     /// The doubts that withhold no grade.
     pub doubts: Vec<String>,
     pub gap: Option<Gap>,
     pub withheld: Option<Withheld>,
     /// Whether the teacher has kept its verdict from an older version of the problem.
+    #[serde(skip)]
     pub is_verdict_kept: bool,
     /// Whether a code page may have changed the name.
     pub may_be_garbled: bool,
     /// Only Canvas marks this in a path.
     pub is_late: bool,
+    #[serde(skip)]
+    pub own_grades: OwnGrades,
+}
+
+impl HandIn {
+    /// Why its score can't be relied on.
+    pub fn why_withheld(&self) -> Option<NoGrade> {
+        let gap = self.gap.clone().filter(|_| !self.best.is_some_and(Score::is_perfect));
+        self.withheld.map(NoGrade::Withheld).or(gap.map(NoGrade::Gap))
+    }
 }
 
 /// What has become of the files of a download.
 pub struct Run<'a> {
     pub download: &'a Download,
-    pub layout: &'static Layout,
+    /// Only for a platform's download.
+    pub layout: Option<&'static Layout>,
+    /// The user of each file.
+    pub owners: &'a BTreeMap<PathBuf, String>,
     pub graded: &'a [Graded],
     pub skipped: &'a [(PathBuf, Skip)],
     pub doubts: &'a [Doubt],
@@ -95,8 +127,10 @@ pub struct Run<'a> {
 enum Owner {
     /// With the platform's id.
     Student(String),
-    /// A pattern has selected a path that is not the platform's.
+    /// The path isn't a platform's.
     User(String),
+    /// Nobody's name is in this file or folder of a platform's download, but it may be someone's hand-in.
+    Unknown(String),
 }
 
 impl Run<'_> {
@@ -110,12 +144,12 @@ impl Run<'_> {
             hand_in.users.insert(user.clone());
             if Score::of(one) >= hand_in.best {
                 hand_in.submission_id = Some(one.id);
+                hand_in.user = Some(user.clone());
             }
             if !one.is_excluded {
                 hand_in.best = hand_in.best.max(Score::of(one));
                 hand_in.choice.clone_from(&one.choice);
                 hand_in.diagnosis.clone_from(&one.diagnosis);
-                hand_in.caveat = hand_in.caveat.or(one.caveat.filter(|_| one.withheld.is_none()));
                 hand_in.withheld = hand_in.withheld.or(one.withheld);
                 hand_in.is_verdict_kept |= one.is_verdict_kept;
                 if one.verdict.is_none() {
@@ -124,7 +158,9 @@ impl Run<'_> {
             }
         }
         for (file, why) in self.skipped.iter().filter(|(_, why)| why.is_failure()) {
-            if let Some(hand_in) = self.owner(&mut all, file, None) {
+            let user = self.owners.get(zips::on_disk(file));
+            if let Some(hand_in) = self.owner(&mut all, file, user.map(String::as_str)) {
+                hand_in.user = hand_in.user.take().or(user.cloned());
                 hand_in.gap.get_or_insert_with(|| Gap::Skipped(self.download.shown(&why.to_string())));
             }
         }
@@ -143,7 +179,7 @@ impl Run<'_> {
     /// A tool that lacks a letter puts `?` in its place, and one that misreads it puts signs.
     fn may_be_garbled(&self, name: &str) -> bool {
         let is_letter = |c: char| c.is_alphabetic() || is_combining_mark(c);
-        name.chars().any(|c| c == '?' || (!c.is_ascii() && (self.download.has_guessed_names || !is_letter(c))))
+        name.chars().any(|c| c == '?' || (!c.is_ascii() && (self.download.encoding.is_some() || !is_letter(c))))
     }
 
     fn owner<'h>(
@@ -154,14 +190,21 @@ impl Run<'_> {
     ) -> Option<&'h mut HandIn> {
         let relative = self.download.relative(file);
         let new = HandIn { file: self.download.shown(&file.to_string_lossy()), ..HandIn::default() };
-        let Some(path) = self.layout.platform.recognise(&relative) else {
-            return Some(all.entry(Owner::User(user?.to_owned())).or_insert(new));
+        let Some(path) = self.layout.and_then(|layout| layout.platform.recognise(&relative)) else {
+            let (owner, student) = match user {
+                Some(user) => (Owner::User(user.to_owned()), user),
+                None => {
+                    let top = relative.split('/').next().filter(|_| self.layout.is_some())?;
+                    (Owner::Unknown(top.to_owned()), top)
+                }
+            };
+            return Some(all.entry(owner).or_insert(HandIn { student: student.to_owned(), ..new }));
         };
         let PlatformPath { student, student_name, .. } = path;
         Some(all.entry(Owner::Student(student.to_owned())).or_insert(HandIn {
             student: student_name.map_or_else(|| student.to_owned(), |name| format!("{name} ({student})")),
             number: path.number(),
-            name: student_name.filter(|_| !self.layout.is_anonymous).map(str::to_owned),
+            name: student_name.filter(|_| self.layout.is_some_and(|layout| !layout.is_anonymous)).map(str::to_owned),
             may_be_garbled: student_name.is_some_and(|name| self.may_be_garbled(name)),
             is_late: path.is_late(),
             ..new

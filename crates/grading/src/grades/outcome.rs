@@ -4,7 +4,7 @@ use judge_relay_judging::problem::scoring::Points;
 use judge_relay_tabular::quoted;
 
 use super::assignment::{Assignment, Cell, Lock, Student};
-use super::hand_in::{Gap, HandIn, Score};
+use super::hand_in::{Gap, HandIn, OwnGrades, Score};
 use super::rounded;
 use crate::projects::graded::Withheld;
 
@@ -73,6 +73,12 @@ impl<'a> Outcome<'a> {
         self.grade.as_ref().ok()?.points()
     }
 
+    /// The grade that goes into its cell, unless the cell already has it.
+    pub fn written(&self) -> Option<Points> {
+        let cell = &self.student?.cell;
+        self.points().filter(|points| !cell.has(*points))
+    }
+
     /// The other grade that the gradebook had.
     pub fn replaced(&self) -> Option<Points> {
         let cell = &self.student?.cell;
@@ -92,8 +98,13 @@ impl<'a> Outcome<'a> {
     }
 
     /// Moodle hands out feedback by the number alone, so a hand-in with another student's number gets none.
+    /// Neither does one whose verdict may be the problem's fault.
     pub fn gets_feedback(&self) -> bool {
-        !matches!(self.grade, Err(NoGrade::OtherName(_) | NoGrade::GarbledName(_)))
+        !self.has_other_name() && self.hand_in.withheld != Some(Withheld::Unproven)
+    }
+
+    pub(super) fn has_other_name(&self) -> bool {
+        matches!(self.grade, Err(NoGrade::OtherName(_) | NoGrade::GarbledName(_)))
     }
 }
 
@@ -127,9 +138,9 @@ impl Grade {
     }
 
     /// A gradebook takes only points.
-    fn for_gradebook(score: Score, &Assignment { maximum, policy, .. }: &Assignment) -> Grade {
+    fn for_gradebook(score: Score, maximum: Points, scales: bool) -> Grade {
         let points = match Grade::of(score) {
-            own @ Grade::Points { .. } if !policy.scales => return own,
+            own @ Grade::Points { .. } if !scales => return own,
             Grade::Points { points, out_of } if points < out_of => {
                 share(maximum, f64::from(points) / f64::from(out_of))
             }
@@ -147,14 +158,17 @@ fn share(maximum: Points, fraction: f64) -> Points {
 }
 
 fn reliable_score(hand_in: &HandIn) -> Result<Score, NoGrade> {
-    if let Some(why) = hand_in.withheld {
-        return Err(NoGrade::Withheld(why));
+    match hand_in.why_withheld() {
+        Some(why) => Err(why),
+        None => hand_in.best.ok_or(NoGrade::Excluded),
     }
-    match (hand_in.best, &hand_in.gap) {
-        (Some(best), _) if best.is_perfect() => Ok(best),
-        (_, Some(gap)) => Err(NoGrade::Gap(gap.clone())),
-        (best, None) => best.ok_or(NoGrade::Excluded),
-    }
+}
+
+/// Whether we have given this grade, rather than the teacher.
+fn is_ours(cell: &Cell, own: &OwnGrades, maximum: Points) -> bool {
+    let grades_of = |score: &Score| [false, true].map(|scales| Grade::for_gradebook(*score, maximum, scales).points());
+    let earlier = own.earlier_scores.iter().flat_map(grades_of).flatten();
+    own.written.iter().copied().chain(earlier).any(|points| cell.has(points))
 }
 
 fn grade_for_row(hand_in: &HandIn, student: &Student, assignment: &Assignment) -> Result<Grade, NoGrade> {
@@ -163,15 +177,16 @@ fn grade_for_row(hand_in: &HandIn, student: &Student, assignment: &Assignment) -
         let why = if hand_in.may_be_garbled { NoGrade::GarbledName } else { NoGrade::OtherName };
         return Err(why(name.clone()));
     }
-    let grade = reliable_score(hand_in).map(|score| Grade::for_gradebook(score, assignment));
+    let Assignment { maximum, policy, .. } = *assignment;
+    let grade = reliable_score(hand_in).map(|score| Grade::for_gradebook(score, maximum, policy.scales));
     let earned = grade.as_ref().ok().and_then(|grade| grade.points());
-    let keeps_grades = assignment.policy.keeps_grades;
+    let keeps_grades = policy.keeps_grades && !is_ours(&student.cell, &hand_in.own_grades, maximum);
     match (&student.cell, earned) {
         (cell, Some(points)) if cell.has(points) => grade,
         (Cell::Points(cell), _) if keeps_grades => Err(NoGrade::Kept { cell: cell.to_string(), earned }),
         (Cell::Text(cell), _) if keeps_grades => Err(NoGrade::Kept { cell: quoted(cell), earned }),
         (_, Some(points)) if student.lock == Lock::Locked => Err(NoGrade::Locked(points)),
-        (_, Some(points)) if points > assignment.maximum => Err(NoGrade::AboveMaximum(points)),
+        (_, Some(points)) if points > maximum => Err(NoGrade::AboveMaximum(points)),
         (Cell::Text(cell), Some(_)) => Err(NoGrade::TextInCell(cell.clone())),
         _ => grade,
     }

@@ -6,7 +6,6 @@ use super::hand_in::{HandIn, Score};
 use super::outcome::{NoGrade, Outcome};
 use crate::projects::causes::{Cause, Diagnosis, Loss};
 use crate::projects::doubts::list;
-use crate::projects::graded::Caveat;
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Remark {
@@ -27,7 +26,6 @@ pub enum Remark {
         name: String,
         cause: Cause,
     },
-    Caveat(Caveat),
     /// A doubt that doesn't withhold the grade.
     Doubt(String),
 }
@@ -42,7 +40,6 @@ impl Remark {
                 remarks.extend(lost_points(hand_in));
             }
         }
-        remarks.extend(hand_in.caveat.map(Remark::Caveat));
         remarks.extend(hand_in.doubts.iter().cloned().map(Remark::Doubt));
         remarks
     }
@@ -81,7 +78,6 @@ impl fmt::Display for Remark {
             Remark::SomePoints(Some(cause)) => write!(f, "earns a part of the points: {cause}"),
             Remark::Hint(hint) => write!(f, "hint: {hint}"),
             Remark::OtherStart { name, cause } => write!(f, "{name} fails too: {cause}"),
-            Remark::Caveat(caveat) => write!(f, "{caveat}"),
         }
     }
 }

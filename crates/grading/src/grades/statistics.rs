@@ -6,7 +6,6 @@ use judge_relay_judging::problem::scoring::Points;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::class::is_current;
 use super::outcome::Grade;
 use super::rounded;
 use super::warning::NamedCase;
@@ -109,7 +108,7 @@ fn histogram(grades: &[Points], maximum: Points) -> Vec<GradeRange> {
 
 fn failed_cases(graded: &[Graded], names: &[String]) -> Vec<FailedCase> {
     let case = |(index, name): (usize, &String)| {
-        let results = || graded.iter().filter(|one| is_current(one)).filter_map(|one| one.cases.get(index));
+        let results = || graded.iter().filter(|one| one.is_current()).filter_map(|one| one.cases.get(index));
         let ran = results().filter(|result| **result != CaseResult::NotRun).count();
         let passed = results().filter(|result| **result == CaseResult::Passed).count();
         (ran > passed).then(|| FailedCase { number: index + 1, name: name.clone(), failed: ran - passed, ran })

@@ -19,7 +19,7 @@ pub struct Row {
     pub grade: Option<Points>,
     /// Instead of the grade, for a pass-fail problem without a gradebook.
     pub solved: Option<bool>,
-    /// Whether `--keep-grades` has kept another grade.
+    /// Whether the gradebook keeps another grade, which we didn't write.
     pub kept: bool,
     pub replaces: Option<Points>,
     pub status: Option<String>,
@@ -44,7 +44,7 @@ pub enum Need {
 impl Row {
     pub fn of(outcome: &Outcome<'_>) -> Row {
         let Outcome { hand_in, student, grade } = outcome;
-        let is_named_by_path = hand_in.name.is_some() && !hand_in.users.is_empty() && outcome.gets_feedback();
+        let is_named_by_path = hand_in.name.is_some() && !hand_in.users.is_empty() && !outcome.has_other_name();
         let status = student.and_then(|student| student.status.clone());
         Row {
             student: student.filter(|_| !is_named_by_path).map_or_else(|| hand_in.student.clone(), |row| row.label()),
@@ -62,7 +62,7 @@ impl Row {
             submission_id: hand_in.submission_id,
             need: if outcome.lacks_grade() {
                 Need::Grade
-            } else if hand_in.caveat.is_none() && hand_in.doubts.is_empty() {
+            } else if hand_in.doubts.is_empty() {
                 Need::Nothing
             } else {
                 Need::Check

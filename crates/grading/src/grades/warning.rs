@@ -1,78 +1,60 @@
-//! The signs that a problem is at fault. They're only for the teacher, because they name secret cases and quote drivers.
+//! Tells the teacher why grades are withheld. Students never see this, because it names secret cases and quotes drivers.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use judge_relay_judging::Verdict;
+use uuid::Uuid;
 
-use super::evidence::Solution;
+use super::evidence::{Evidence, Solution};
+use super::proof::Condition;
 use crate::projects::causes::Cause;
 use crate::projects::doubts::list;
+use crate::projects::graded::{CaseResult, Graded};
+
+const FAILED_MODELS_NAMED: usize = 3;
 
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum Warning {
     #[error("hand-ins cannot be judged, because the problem is faulty: {message}")]
     Faulty { message: String, error_output: String },
     #[error(
-        "the verification of this problem failed, so the grades may be wrong. Check the expected output of each case \
-         that {} fails: {}",
+        "the verification of this problem failed, because a model solution gets a wrong answer. Check the expected \
+         output of each case that {} fails: {}",
         model.path, listed(cases)
     )]
     ModelIsWrong { model: Solution, cases: Vec<NamedCase> },
+    /// It didn't compile, crashed or exceeded a limit.
     #[error(
-        "the verification of this problem failed, so the grades in {language} may be wrong. Check the driver for that \
-         language and {}, which fails cases that a model solution in another language passes: {}",
-        model.path, listed(cases)
-    )]
-    ModelIsWrongIn { language: String, model: Solution, cases: Vec<NamedCase> },
-    /// It crashed or exceeded a limit.
-    #[error(
-        "the verification of this problem failed, so the grades may be wrong. Check the limits, the input and any \
-         driver, because {} gets {} in these cases: {}",
-        model.path, in_words(model.verdict), listed(cases)
-    )]
-    ModelIsAborted { model: Solution, cases: Vec<NamedCase> },
-    /// No case is to blame. Usually, it didn't compile.
-    #[error(
-        "the verification of this problem failed, so the grades may be wrong. The model solution {} gets {}",
+        "the verification of this problem failed. Check the limits, the input and any driver, because the model \
+         solution {} gets {}",
         model.path, in_words(model.verdict)
     )]
-    ModelFails { model: Solution },
+    ModelFails { model: Solution, cases: Vec<NamedCase> },
     #[error(
-        "the grades may be too high, because the problem accepts solutions that are meant to fail. Check its cases \
-         and limits against: {}",
-        list(paths.iter().cloned())
-    )]
-    WrongSolutionsPass { paths: Vec<String> },
-    #[error(
-        "the problem isn't fully verified, so a mistake in it could go unnoticed. Check its verification, then grade \
-         again. These solutions have no verdict: {}",
+        "no model solution has passed its verification yet. Check the verification, then grade again. These \
+         solutions have no verdict: {}",
         list(paths.iter().cloned())
     )]
     Unverified { paths: Vec<String>, obstacles: Vec<String> },
     #[error(
-        "the grades may be too low. Check the expected output of each case that every hand-in fails, and that no \
-         verified solution passes: {}",
-        listed(cases)
+        "the problem has no model solution that can be run, and fewer than one in ten students solved it \
+         ({accepted} of {students}). Check the cases that they fail, or add a model solution"
     )]
-    AllFailCases { cases: Vec<NamedCase> },
+    FewAccepted { accepted: usize, students: usize, failures: Failures },
     #[error(
-        "the grades in {language} may be too low. Check the problem's driver for that language, because no program \
-         that uses it passes these cases: {}",
-        listed(cases)
+        "no program in {language} has solved the problem. Check the problem's driver for that language, or add a \
+         model solution that uses it"
     )]
-    AllFailCasesIn { language: String, cases: Vec<NamedCase> },
+    DriverIsUnproven { language: String, failures: Failures },
     #[error(
-        "none of the {count} judged hand-ins earns anything. Check that you have chosen the right problem, and that \
-         its cases and any driver are right"
+        "none of the {} judged hand-ins earns anything. Check that you have chosen the right problem, and that its \
+         cases and any driver are right",
+        failures.submissions.len()
     )]
-    NobodyEarns { count: usize, usual_cause: Option<UsualCause> },
-    #[error("no hand-in in {language} earns anything. Check the problem's driver for that language")]
-    NobodyEarnsIn { language: String, usual_cause: Option<UsualCause> },
-    #[error(
-        "zeros withheld: {0}. Nothing shows that the problem works in their language. Correct it, add a model \
-         solution that passes, or use --write-zeros"
-    )]
-    ZerosWithheld(usize),
+    NobodyEarns { failures: Failures },
+    #[error("grades withheld: {0}. Upload a correction, or confirm that the problem is right with --write-zeros")]
+    GradesWithheld(usize),
 }
 
 /// A case with the number by which students know it.
@@ -82,13 +64,102 @@ pub struct NamedCase {
     pub name: String,
 }
 
-/// The most common reason for a group's zeros.
+/// What usually goes wrong in a group of hand-ins.
 #[derive(Clone, Debug, PartialEq)]
-pub struct UsualCause {
-    pub count: usize,
-    pub cause: Cause,
+pub struct Failures {
+    /// The submission of each hand-in, with the numbers of the cases that it fails.
+    pub submissions: Vec<(Uuid, Vec<usize>)>,
+    /// The cases that the most hand-ins fail.
+    pub cases: Vec<NamedCase>,
+    /// The number of hand-ins that fail each of those.
+    count: usize,
+    usual_cause: Option<UsualCause>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+struct UsualCause {
+    count: usize,
+    cause: Cause,
     /// The judger's hint.
-    pub hint: Option<String>,
+    hint: Option<String>,
+}
+
+/// Says why a condition is missing for these hand-ins.
+pub fn explain(condition: &Condition, hand_ins: &[&Graded], evidence: &Evidence) -> Vec<Warning> {
+    let covers = |language: &str| condition.covers(language, evidence);
+    let failures =
+        Failures::of(&Vec::from_iter(hand_ins.iter().copied().filter(|one| covers(&one.language))), evidence);
+    let mut failed = Vec::from_iter(evidence.models.iter().filter(|one| covers(&one.language) && !one.is_accepted()));
+    match condition {
+        Condition::Solvable if evidence.models.is_empty() => {
+            vec![Warning::FewAccepted { accepted: evidence.accepted_students, students: evidence.students, failures }]
+        }
+        Condition::Solvable => {
+            if failed.iter().any(|model| model.is_wrong()) {
+                failed.retain(|model| model.is_wrong());
+            }
+            explain_models(&failed, evidence)
+        }
+        Condition::DriverWorks(language) => {
+            let mut warnings = explain_models(&failed, evidence);
+            warnings.retain(|warning| !matches!(warning, Warning::Unverified { .. }));
+            warnings.push(Warning::DriverIsUnproven { language: language.clone(), failures });
+            warnings
+        }
+        Condition::SomeoneEarns => vec![Warning::NobodyEarns { failures }],
+    }
+}
+
+fn explain_models(failed: &[&Solution], evidence: &Evidence) -> Vec<Warning> {
+    let (judged, unjudged): (Vec<&Solution>, Vec<&Solution>) = failed.iter().partition(|one| one.verdict.is_some());
+    let explain_one = |model: Solution| {
+        let failed_cases = model.cases.iter().zip(1..).filter(|(result, _)| **result == CaseResult::Failed);
+        let cases = named(failed_cases.map(|(_, number)| number), evidence);
+        if model.is_wrong() && !cases.is_empty() {
+            Warning::ModelIsWrong { model, cases }
+        } else {
+            Warning::ModelFails { model, cases }
+        }
+    };
+    let mut warnings = Vec::from_iter(judged.into_iter().take(FAILED_MODELS_NAMED).cloned().map(explain_one));
+    if !unjudged.is_empty() {
+        let paths = unjudged.iter().map(|model| model.path.clone()).collect();
+        warnings.push(Warning::Unverified { paths, obstacles: evidence.obstacles.clone() });
+    }
+    warnings
+}
+
+fn named(numbers: impl Iterator<Item = usize>, evidence: &Evidence) -> Vec<NamedCase> {
+    let named = |number: usize| Some(NamedCase { number, name: evidence.case_names.get(number - 1)?.clone() });
+    numbers.filter_map(named).collect()
+}
+
+impl Failures {
+    fn of(hand_ins: &[&Graded], evidence: &Evidence) -> Failures {
+        let mut by_case: BTreeMap<usize, usize> = BTreeMap::new();
+        let mut by_cause: BTreeMap<_, usize> = BTreeMap::new();
+        for one in hand_ins {
+            for number in one.cases_not_passed() {
+                *by_case.entry(number).or_default() += 1;
+            }
+            if let Some(cause) = one.diagnosis.first_cause() {
+                *by_cause.entry((cause, &one.diagnosis.hint)).or_default() += 1;
+            }
+        }
+        let count = by_case.values().copied().max().unwrap_or(0);
+        by_case.retain(|_, failed| *failed == count);
+        let usual = by_cause.into_iter().max_by_key(|(_, count)| *count);
+        Failures {
+            submissions: hand_ins.iter().map(|one| (one.id, one.cases_not_passed().collect())).collect(),
+            cases: named(by_case.into_keys(), evidence),
+            count,
+            usual_cause: usual.map(|((cause, hint), count)| UsualCause {
+                count,
+                cause: cause.clone(),
+                hint: hint.clone(),
+            }),
+        }
+    }
 }
 
 impl Warning {
@@ -96,15 +167,15 @@ impl Warning {
     pub fn details(&self) -> Option<String> {
         let details = match self {
             Warning::Faulty { error_output, .. } => error_output.clone(),
-            Warning::ModelIsWrong { model, .. }
-            | Warning::ModelIsWrongIn { model, .. }
-            | Warning::ModelIsAborted { model, .. }
-            | Warning::ModelFails { model } => model.message.clone(),
-            Warning::Unverified { obstacles, .. } => obstacles.join("\n"),
-            Warning::NobodyEarns { usual_cause, .. } | Warning::NobodyEarnsIn { usual_cause, .. } => {
-                usual_cause.as_ref()?.to_string()
+            Warning::ModelFails { model, cases } if !cases.is_empty() => {
+                format!("cases that it fails: {}\n{}", listed(cases), model.message)
             }
-            _ => return None,
+            Warning::ModelIsWrong { model, .. } | Warning::ModelFails { model, .. } => model.message.clone(),
+            Warning::Unverified { obstacles, .. } => obstacles.join("\n"),
+            Warning::FewAccepted { failures, .. }
+            | Warning::DriverIsUnproven { failures, .. }
+            | Warning::NobodyEarns { failures } => failures.to_string(),
+            Warning::GradesWithheld(_) => return None,
         };
         Some(details.trim_end().to_owned()).filter(|details| !details.is_empty())
     }
@@ -125,9 +196,14 @@ impl fmt::Display for NamedCase {
     }
 }
 
-impl fmt::Display for UsualCause {
+impl fmt::Display for Failures {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} × {}", self.count, self.cause)?;
-        self.hint.iter().try_for_each(|hint| write!(f, "; hint: {hint}"))
+        let Failures { submissions, cases, count, usual_cause } = self;
+        if !cases.is_empty() {
+            writeln!(f, "cases that {count} of {} hand-ins fail: {}", submissions.len(), listed(cases))?;
+        }
+        let Some(UsualCause { count, cause, hint }) = usual_cause else { return Ok(()) };
+        write!(f, "{count} × {cause}")?;
+        hint.iter().try_for_each(|hint| write!(f, "; hint: {hint}"))
     }
 }

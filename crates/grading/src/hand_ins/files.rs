@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use judge_relay_judging::encoding::Encoding;
+
 use super::skip::Skip;
 use crate::download::file_types::Extensions;
 use crate::download::paths::{is_hidden, is_windows_litter};
-use crate::download::zips;
+use crate::download::{Download, zips};
 
 /// A file that may be the start of a submission.
 #[derive(Clone, Default)]
@@ -18,6 +20,8 @@ pub struct Program {
     pub file: PathBuf,
     /// The subfolder that has only this user's files, relative to the folder of all users.
     pub own_folder: Option<PathBuf>,
+    /// Whether the teacher's pattern or a platform's has selected it.
+    pub is_by_pattern: bool,
 }
 
 #[derive(Default)]
@@ -26,6 +30,8 @@ pub struct Found {
     pub skipped: Vec<(PathBuf, Skip)>,
     /// Each user's files, also the skipped ones. A user who may be two students is left out.
     pub hand_ins: BTreeMap<String, Vec<PathBuf>>,
+    /// The user of each file in the folder that has one. A zip stands for its members.
+    pub owners: BTreeMap<PathBuf, String>,
 }
 
 impl Found {
@@ -36,7 +42,8 @@ impl Found {
 }
 
 /// If the language is given and no file has a known extension, every file of a user without a zip is a program.
-pub fn find(folder: &Path, is_language_given: bool, extensions: &Extensions) -> Found {
+pub fn find(download: &Download, is_language_given: bool, extensions: &Extensions) -> Found {
+    let folder = download.folder();
     let is_program = |file: &PathBuf| extensions.language_of(file).is_some();
     let mut found = Found::default();
     let files = plain_files(folder, &mut found.skipped);
@@ -49,13 +56,15 @@ pub fn find(folder: &Path, is_language_given: bool, extensions: &Extensions) -> 
         }
     }
     for (user, mut files) in by_user {
+        found.owners.extend(files.iter().map(|file| (file.clone(), user.clone())));
         let takes_all = takes_all && !files.iter().any(|file| zips::is_zip(file));
         let is_program = |file: &PathBuf| takes_all || is_program(file);
         // A loose file may be the teacher's own.
-        let is_loose = |file: &Path| !is_language_given && zips::on_disk(file).parent() == Some(folder);
+        let may_be_own = |file: &Path| is_windows_litter(file) || (!is_language_given && download.may_have_own_files());
+        let is_loose = |file: &Path| may_be_own(file) && zips::on_disk(file).parent() == Some(folder);
         if !files.iter().any(is_program) {
             for zip in files.extract_if(.., |file| zips::is_zip(file)).collect::<Vec<_>>() {
-                match members_with_program(&zip, extensions) {
+                match members_with_program(&zip, extensions, download.encoding) {
                     Ok(members) => files.extend(members),
                     Err(why) if is_loose(&zip) => found.skipped.push((zip, Skip::LooseZip(Box::new(why)))),
                     Err(why) => found.skipped.push((zip, why)),
@@ -78,15 +87,19 @@ pub fn find(folder: &Path, is_language_given: bool, extensions: &Extensions) -> 
         }
         for file in programs {
             let own_folder = (zips::on_disk(&file).parent() != Some(folder)).then(|| PathBuf::from(&user));
-            found.programs.push(Program { user: user.clone(), name: None, file, own_folder });
+            found.programs.push(Program { user: user.clone(), name: None, file, own_folder, is_by_pattern: false });
         }
     }
     found
 }
 
 /// The files of a zip, if one of them is a program.
-pub fn members_with_program(zip: &Path, extensions: &Extensions) -> Result<Vec<PathBuf>, Skip> {
-    let members = zips::members(zip).map_err(|error| Skip::BadZip(error.to_string()))?;
+pub fn members_with_program(
+    zip: &Path,
+    extensions: &Extensions,
+    encoding: Option<Encoding>,
+) -> Result<Vec<PathBuf>, Skip> {
+    let members = zips::members(zip, encoding).map_err(|error| Skip::BadZip(error.to_string()))?;
     let has_program = members.iter().any(|member| extensions.language_of(member).is_some());
     if has_program { Ok(members) } else { Err(Skip::ZipWithoutProgram) }
 }
@@ -94,8 +107,8 @@ pub fn members_with_program(zip: &Path, extensions: &Extensions) -> Result<Vec<P
 fn user_of(folder: &Path, file: &Path) -> Option<String> {
     let mut parts = file.strip_prefix(folder).ok()?.iter();
     let first = parts.next()?;
-    let name = if parts.next().is_some() { first } else { file.file_stem()? };
-    name.to_str().map(str::to_owned)
+    let name = first.to_str()?;
+    Some(if parts.next().is_some() { name } else { zips::without_extension(name) }.to_owned())
 }
 
 /// Links are not followed, because one could lead to another user's program.

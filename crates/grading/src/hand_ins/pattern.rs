@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use judge_relay_judging::encoding::Encoding;
 use regex::Regex;
 use unicode_normalization::UnicodeNormalization;
 
 use super::files::{Found, Program, members_with_program, plain_files};
 use super::namesakes::Namesakes;
 use super::skip::Skip;
-use crate::download::file_types::{Extensions, is_archive};
+use crate::download::file_types::{Extensions, is_archive, may_hide_program};
 use crate::download::paths::is_windows_litter;
 use crate::download::{paths, platforms, zips};
 
@@ -50,24 +51,33 @@ impl Pattern {
         let depth = own_folder(path, user).map(|own_folder| own_folder.matches('/').count());
         let parts = file.strip_prefix(folder).unwrap_or(file).iter();
         let own_folder = depth.filter(|depth| *depth < parts.clone().count()).map(|depth| parts.take(depth).collect());
-        let program = Program { user: namesakes.user(user.as_str(), path), name, file: file.to_owned(), own_folder };
+        let program = Program {
+            user: namesakes.user(user.as_str(), path),
+            name,
+            file: file.to_owned(),
+            own_folder,
+            is_by_pattern: true,
+        };
         Ok(Match { program, hand_in: HandIn::of(path, user), chosen: None })
     }
 
     /// Matches the files within a zip: as if the zip were a folder, or as if each had been handed in instead of it.
-    fn read_zip(&self, folder: &Path, zip: &Path, namesakes: &Namesakes) -> Option<Match> {
+    fn read_zip(&self, folder: &Path, zip: &Path, namesakes: &Namesakes, encoding: Option<Encoding>) -> Option<Match> {
         let path = relative(folder, zip);
         let own_name = platforms::recognise(&path).and_then(|known| known.file_name);
         let own_name = paths::file_name(own_name.unwrap_or(&path));
         let before_name = &path[..path.len() - own_name.len()];
         let mut matches = Vec::new();
         let mut chosen = BTreeSet::new();
-        for member in zips::members(zip).ok()? {
+        for member in zips::members(zip, encoding).ok()? {
             let within = relative(zip, &member);
             if zips::is_bulk(&within) {
                 continue;
             }
-            let paths = [format!("{}/{within}", paths::stem(&path)), [before_name, paths::file_name(&within)].concat()];
+            let paths = [
+                format!("{}/{within}", zips::without_extension(&path)),
+                [before_name, paths::file_name(&within)].concat(),
+            ];
             if let Some(one) = paths.iter().find_map(|path| self.read(folder, zip, path, namesakes).ok()) {
                 matches.push(one);
                 chosen.insert(member);
@@ -129,6 +139,7 @@ pub fn find(
     is_language_given: bool,
     extensions: &Extensions,
     enrolled: &BTreeMap<u64, &str>,
+    encoding: Option<Encoding>,
 ) -> Found {
     let mut others = Vec::new();
     let files = plain_files(folder, &mut others);
@@ -148,7 +159,7 @@ pub fn find(
     let with_match: BTreeSet<String> = by_user.keys().cloned().collect();
     others.retain(|(file, why)| {
         let is_unmatched_zip = matches!(why, Skip::NoMatch) && zips::is_zip(file);
-        let within = is_unmatched_zip.then(|| pattern.read_zip(folder, file, &namesakes)).flatten();
+        let within = is_unmatched_zip.then(|| pattern.read_zip(folder, file, &namesakes, encoding)).flatten();
         let Some(one) = within.filter(|one| !with_match.contains(&one.program.user)) else { return true };
         by_user.entry(one.program.user.clone()).or_default().push(one);
         false
@@ -157,7 +168,7 @@ pub fn find(
     let users_by_prefix: BTreeMap<String, String> = by_user.values().flatten().filter_map(owner).collect();
     let mut found = Found::default();
     for matches in by_user.into_values() {
-        add_user(&mut found, matches, extensions, takes_all);
+        add_user(&mut found, matches, extensions, takes_all, encoding);
     }
 
     for (file, why) in others {
@@ -179,12 +190,19 @@ pub fn find(
     found
 }
 
-fn add_user(found: &mut Found, matches: Vec<Match>, extensions: &Extensions, takes_all: bool) {
+fn add_user(
+    found: &mut Found,
+    matches: Vec<Match>,
+    extensions: &Extensions,
+    takes_all: bool,
+    encoding: Option<Encoding>,
+) {
     if matches.iter().any(|one| one.hand_in.origin != matches[0].hand_in.origin) {
         found.skipped.extend(matches.into_iter().map(|one| (one.program.file, Skip::Namesakes(one.program.user))));
         return;
     }
-    let is_zip_with_program = |file: &Path| zips::is_zip(file) && members_with_program(file, extensions).is_ok();
+    let is_zip_with_program =
+        |file: &Path| zips::is_zip(file) && members_with_program(file, extensions, encoding).is_ok();
     let takes_all = takes_all && !matches.iter().any(|one| is_zip_with_program(&one.program.file));
     let programs_before = found.programs.len();
     // Each with its reason for a hand-in that has no program.
@@ -192,6 +210,7 @@ fn add_user(found: &mut Found, matches: Vec<Match>, extensions: &Extensions, tak
     for one in matches {
         let files = found.hand_ins.entry(one.program.user.clone()).or_default();
         let file = one.program.file.clone();
+        found.owners.insert(file.clone(), one.program.user.clone());
         if !zips::is_zip(&file) {
             files.push(file.clone());
             if is_archive(&file) {
@@ -203,9 +222,13 @@ fn add_user(found: &mut Found, matches: Vec<Match>, extensions: &Extensions, tak
             }
             continue;
         }
-        match members_with_program(&file, extensions) {
+        match members_with_program(&file, extensions, encoding) {
             // If extensions tell nothing, the zip may have the real program.
-            Err(why @ Skip::ZipWithoutProgram) if !takes_all => others.push((file, why)),
+            Err(why @ Skip::ZipWithoutProgram) if !takes_all => {
+                let members = zips::members(&file, encoding).unwrap_or_default();
+                files.extend(members.into_iter().filter(|member| may_hide_program(member)));
+                others.push((file, why));
+            }
             Err(why) => found.skipped.push((file, why)),
             Ok(members) => {
                 files.extend(members.iter().cloned());

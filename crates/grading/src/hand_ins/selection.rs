@@ -16,8 +16,8 @@ const GROUP_DIGITS_MAX: usize = 2;
 #[derive(Debug, thiserror::Error)]
 pub enum SelectionError {
     #[error(
-        "this zip doesn't look like a download from Moodle, Canvas or Blackboard, which has paths such as {:?}. To \
-         grade files that you collected yourself, use `judge-relay submissions submit`",
+        "this zip doesn't look like a download from Moodle, Canvas or Blackboard, which has paths such as {:?}, so \
+         its students have no rows in a gradebook. Grade it without one",
         Platform::Moodle.example()
     )]
     NoPlatform,
@@ -66,8 +66,10 @@ impl Selector<'_> {
         let Selector { layout, pattern, is_language_given, extensions, enrolled } = self;
         let of_platform = layout.map(|layout| Pattern::parse(layout.pattern)).transpose()?;
         let found = match pattern.or(of_platform.as_ref()) {
-            Some(pattern) => pattern::find(download.folder(), pattern, is_language_given, extensions, enrolled),
-            None => files::find(download.folder(), is_language_given, extensions),
+            Some(pattern) => {
+                pattern::find(download.folder(), pattern, is_language_given, extensions, enrolled, download.encoding)
+            }
+            None => files::find(download, is_language_given, extensions),
         };
         let hint = if pattern.is_some() || layout.is_none() { self.check_users(download, &found)? } else { None };
         Ok(Selection { found, hint })
@@ -97,6 +99,13 @@ fn advice(Layout { platform, pattern, .. }: &Layout) -> String {
 /// The relative paths of the files that are not hidden.
 pub fn paths_of(download: &Download) -> Vec<String> {
     plain_files(download.folder(), &mut Vec::new()).iter().map(|file| download.relative(file)).collect()
+}
+
+/// `None` for a teacher's own collection. A name such as `lab_1_2_ann.py` fits Canvas by chance, so most must fit.
+pub fn platform_of(download: &Download) -> Option<Platform> {
+    let paths = paths_of(download);
+    let fitting = || paths.iter().filter(|path| Platform::Canvas.recognise(path).is_some()).count();
+    platforms::likeliest(&paths).filter(|platform| *platform != Platform::Canvas || 2 * fitting() >= paths.len())
 }
 
 /// The names in a download tell whether it is anonymous.

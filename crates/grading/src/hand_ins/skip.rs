@@ -82,7 +82,7 @@ impl fmt::Display for Skip {
             }
             Skip::WholeHandIn(why) => write!(f, "{why}, so this hand-in gets no grade"),
             Skip::NameIsNotUnicode => {
-                f.write_str("the user's name is not UTF-8; rename it, or pass the download as a zip")
+                f.write_str("the user's name is not UTF-8; rename it, or pass the download as a zip with --encoding")
             }
             Skip::Unreadable(error) => write!(f, "it cannot be read: {error}"),
             Skip::Erased => {

@@ -3,12 +3,10 @@
 use std::fmt;
 
 use judge_relay_judging::Verdict;
-use judge_relay_judging::job::notes;
+use judge_relay_judging::job::hints::{HintCode, ReportedHint};
 
 use super::failure::{error_line, first_sentence, shortened};
 
-/// Part of the judger's hint about prompts.
-const PROMPT_HINT: &str = "prints a prompt";
 /// This is more than a remark lists.
 const CASES_KEPT: usize = 20;
 
@@ -51,6 +49,7 @@ pub struct Diagnosis {
 pub struct Symptoms<'a> {
     pub verdict: &'a str,
     pub compile_message: &'a str,
+    pub hints: &'a [ReportedHint],
     pub failed_cases: Vec<FailedCase<'a>>,
     /// The number of cases in the report, including those that passed or didn't run.
     pub case_count: usize,
@@ -70,16 +69,13 @@ pub struct FailedCase<'a> {
 
 impl Diagnosis {
     pub fn of(symptoms: &Symptoms<'_>) -> Diagnosis {
-        let lines = || symptoms.compile_message.lines();
-        // The other notes are doubts.
-        let mut hints = lines().take_while(|line| line.starts_with(notes::PREFIX));
-        let is_refuted = |hint: &str| symptoms.are_prompts_expected && hint.contains(PROMPT_HINT);
-        let hint = hints.find(|line| notes::for_teacher(line).is_empty() && !is_refuted(line));
+        let is_refuted = |code: HintCode| symptoms.are_prompts_expected && code == HintCode::Prompt;
+        let hint = symptoms.hints.iter().find(|hint| !hint.code.is_doubt() && !is_refuted(hint.code));
         let has_compiled = !symptoms.verdict.starts_with("compile_");
-        let warnings = lines().filter(|line| has_compiled && line.contains(": warning: "));
+        let warnings = symptoms.compile_message.lines().filter(|line| has_compiled && line.contains(": warning: "));
         Diagnosis {
             losses: symptoms.losses(),
-            hint: hint.map(|line| first_sentence(&line[notes::PREFIX.len()..])),
+            hint: hint.map(remark_on),
             // A missing `return` makes C++ crash anywhere, so its warning goes before the others.
             compiler_warning: warnings.min_by_key(|line| !line.contains("return-type")).map(shortened),
             other_starts: Vec::new(),
@@ -89,6 +85,22 @@ impl Diagnosis {
     pub fn first_cause(&self) -> Option<&Cause> {
         self.losses.first().map(|loss| &loss.cause)
     }
+}
+
+/// The judger words a hint for the student. The teacher gets this summary.
+fn remark_on(hint: &ReportedHint) -> String {
+    let remark = match hint.code {
+        HintCode::MainWithoutInt => "main must return int",
+        HintCode::Prompt => "the program prints a prompt before it reads",
+        HintCode::MissingReader => "the program calls a function that Node.js doesn't have, such as prompt()",
+        HintCode::WorkingFolder => "the program ran in a subfolder, because its paths seem to begin there",
+        HintCode::MainRenamed => "the program's own main function was renamed",
+        HintCode::PackageIgnored => "the program's package line was ignored",
+        HintCode::MacroUndefined => "the program compiles only without ONLINE_JUDGE",
+        // An operator can write a language's hint.
+        _ => return first_sentence(&hint.text),
+    };
+    remark.to_owned()
 }
 
 impl Symptoms<'_> {
@@ -152,12 +164,6 @@ impl FailedCase<'_> {
 }
 
 impl Cause {
-    /// The compiler's first error, without its place.
-    pub(crate) fn compile_error(&self) -> Option<&str> {
-        let Cause::DidNotCompile { error: Some(error) } = self else { return None };
-        error.split_once(": ").map(|(_, text)| text)
-    }
-
     fn is_like(&self, other: &Cause) -> bool {
         match (self, other) {
             (Cause::Crashed { error: Some(own), .. }, Cause::Crashed { error: Some(other), .. }) => {
@@ -242,9 +248,14 @@ mod tests {
 
     #[test]
     fn the_hint_and_the_worst_warning_are_kept() {
-        let compile_message = "Note: a prompt. Remove it.\na: warning: b\na: warning: [-Wreturn-type]";
-        let diagnosis = Diagnosis::of(&Symptoms { verdict: "wrong_answer", compile_message, ..Symptoms::default() });
-        assert_eq!(diagnosis.hint.as_deref(), Some("a prompt"));
+        let compile_message = "a: warning: b\na: warning: [-Wreturn-type]\nNote: A.java uses unchecked operations.";
+        let hints = [HintCode::SeveralReaders, HintCode::Prompt, HintCode::Toolchain]
+            .map(|code| ReportedHint { code, text: "Any words. And more.".to_owned() });
+        let symptoms = Symptoms { verdict: "wrong_answer", compile_message, hints: &hints, ..Symptoms::default() };
+        let diagnosis = Diagnosis::of(&symptoms);
+        assert_eq!(diagnosis.hint.as_deref(), Some("the program prints a prompt before it reads"));
+        let with_prompts = Diagnosis::of(&Symptoms { are_prompts_expected: true, ..symptoms });
+        assert_eq!(with_prompts.hint.as_deref(), Some("Any words"));
         assert_eq!(diagnosis.compiler_warning.as_deref(), Some("a: warning: [-Wreturn-type]"));
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use judge_relay_judging::job::SOURCE_BYTES_MAX;
-use judge_relay_judging::job::notes::{self, WORKS_ELSEWHERE};
+use judge_relay_judging::job::hints::WORKS_ELSEWHERE;
 use judge_relay_judging::problem::included::FILES_MAX;
 
 use super::failure::first_sentence;
@@ -26,8 +26,8 @@ pub struct Doubt {
     /// The rest of a line.
     pub text: String,
     pub withholds_grade: bool,
-    /// Whether it comes from a message that a secret case may have caused.
-    pub is_only_for_teacher: bool,
+    /// The text without any advice for the teacher. `None` also if a secret case may have caused it.
+    pub for_student: Option<String>,
 }
 
 /// What the search knows of a start, apart from its tries.
@@ -61,7 +61,14 @@ pub(super) enum Unfit {
 
 impl Doubt {
     fn new(start: &Start, others: Vec<PathBuf>, text: String, withholds_grade: bool) -> Doubt {
-        Doubt { file: start.file.clone(), others, text, withholds_grade, ..Doubt::default() }
+        Doubt {
+            file: start.file.clone(),
+            others,
+            for_student: Some(text.clone()),
+            text,
+            withholds_grade,
+            ..Doubt::default()
+        }
     }
 
     /// For the table of hand-ins.
@@ -93,7 +100,8 @@ pub fn find(project: &Project, best: &Graded, inventory: &Inventory, read: Read<
         doubts.extend(of_sources(start, result, read));
         for ((why, is_only_for_teacher), files) in inventory.missed(start, result, read) {
             let text = format!("{} was judged without {}, because {why}", start.name, names(&files));
-            doubts.push(Doubt { is_only_for_teacher, ..Doubt::new(start, files, text, is_grave) });
+            let for_student = (!is_only_for_teacher).then(|| text.clone());
+            doubts.push(Doubt { for_student, ..Doubt::new(start, files, text, is_grave) });
         }
         doubts.extend(notes_of_tries(start).into_iter().map(|text| Doubt::new(start, Vec::new(), text, is_grave)));
     }
@@ -105,9 +113,9 @@ fn of_other_starts(project: &Project, chosen: &Start, best: &Graded) -> Vec<Doub
     let doubt = |holds: &dyn Fn(&Start) -> bool, says: &dyn Fn(String) -> String| {
         let others = || project.starts.iter().filter(|start| holds(start));
         let text = says(list(others().map(|start| start.name.clone())));
-        let text = format!("{text}. Remove the files that should not count, or choose with --pattern");
+        let with_advice = format!("{text}. Remove the files that should not count, or choose with --pattern");
         let files = Vec::from_iter(others().map(|start| start.file.clone()));
-        (!files.is_empty()).then(|| Doubt::new(chosen, files, text, true))
+        (!files.is_empty()).then(|| Doubt { text: with_advice, ..Doubt::new(chosen, files, text, true) })
     };
     let is_better = |start: &Start| start.best().is_some_and(|result| result.merit() > best.merit());
     let is_untried = |start: &Start| match start.tries.first().map(|one| &one.progress) {
@@ -139,9 +147,9 @@ fn of_sources(start: &Start, result: &Graded, read: Read<'_>) -> Option<Doubt> {
 }
 
 /// A Java source can only supply a class. The search misses some definitions of C and C++, so there any word counts.
-fn may_declare(file: &Path, content: &[u8], symbol: &str) -> bool {
+fn may_declare(file: &Path, text: &str, symbol: &str) -> bool {
     let is_java = name_of(file).ends_with(".java");
-    let references = References::of(if is_java { "java" } else { "cpp" }, &String::from_utf8_lossy(content));
+    let references = References::of(if is_java { "java" } else { "cpp" }, text);
     references.offered.contains(symbol) || (!is_java && references.undeclared.contains(symbol))
 }
 
@@ -155,7 +163,8 @@ fn notes_of_tries(start: &Start) -> BTreeSet<String> {
             let is_named = |file: &Path| note.contains(&name_of(file));
             has_run.is_none_or(|first| result.used.iter().any(|file| !first.used.contains(file) && is_named(file)))
         };
-        let notes = notes::for_teacher(&result.failure.compile_message).into_iter().filter(is_new);
+        let doubts = result.failure.hints.iter().filter(|hint| hint.code.is_doubt());
+        let notes = doubts.map(|hint| hint.text.as_str()).filter(is_new);
         texts.extend(notes.map(|note| note.trim_end_matches('.').to_owned()));
         has_run = has_run.or(Some(result).filter(|result| result.has_compiled()));
     }

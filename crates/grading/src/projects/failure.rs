@@ -1,5 +1,6 @@
 //! What the judge's report tells of a failed try. It can quote a secret case, so it is only for the teacher.
 
+use judge_relay_judging::job::hints::ReportedHint;
 use judge_relay_judging::job::result::is_error_line;
 use regex::Regex;
 
@@ -18,6 +19,9 @@ const MISSING_FILE: &str = r"(?mx) No\ module\ named\ '([^'.]+)
 const MISSING_PACKAGE: &str = r"package (\w+\.\S+) does not exist|package (\w+) does not exist\s+import\b";
 /// Captures the name whose definition the linker or javac has not found.
 const MISSING_SYMBOL: &str = r"undefined reference to `(?:[^(']*[: ])?(\w+)|symbol:\s+\w+ (\w+)";
+/// Captures a panic of Rust, whose message is on the next line, or of Go.
+const PANIC: &str =
+    r"(?m)^thread '.*' (?:\(\d+\) )?(panicked at .*(?:\n.+)?|has overflowed its stack)|^((?:panic|fatal error): .*)";
 const PROMPT_ENDS: [char; 5] = [':', '?', '>', '：', '？'];
 
 #[derive(Clone, Default)]
@@ -25,6 +29,7 @@ pub struct Failure {
     pub compile_message: String,
     /// Of the first failed case.
     pub error_output: String,
+    pub hints: Vec<ReportedHint>,
 }
 
 impl Failure {
@@ -67,7 +72,7 @@ fn phrases(output: &str) -> impl Iterator<Item = &str> {
     texts.flat_map(|text| text.split_inclusive(PROMPT_ENDS)).map(str::trim).filter(|phrase| !phrase.is_empty())
 }
 
-pub(super) fn names_missing_source(compile_message: &str) -> bool {
+fn names_missing_source(compile_message: &str) -> bool {
     MISSING_SOURCE.iter().any(|words| compile_message.contains(words))
 }
 
@@ -75,11 +80,13 @@ fn captured<'a>(pattern: &str, text: &'a str) -> Option<&'a str> {
     Some(Regex::new(pattern).ok()?.captures(text)?.iter().skip(1).flatten().next()?.as_str())
 }
 
-/// A compiler's first error, or a runtime's last exception. Both indent most lines that quote the source.
+/// A compiler's first error, a panic, or a runtime's last exception. Most lines that quote the source are indented.
 pub(super) fn error_line(text: &str) -> Option<&str> {
     let names_exception =
         |line: &&str| !line.starts_with(char::is_whitespace) && (line.contains("Error") || line.contains("Exception"));
-    text.lines().find(|line| is_error_line(line)).or_else(|| text.lines().rfind(names_exception))
+    let may_have_panicked = ["panic", "fatal error", "overflowed"].iter().any(|word| text.contains(word));
+    let panic = may_have_panicked.then(|| captured(PANIC, text)).flatten();
+    panic.or_else(|| text.lines().find(|line| is_error_line(line))).or_else(|| text.lines().rfind(names_exception))
 }
 
 pub(super) fn first_sentence(text: &str) -> String {
@@ -87,8 +94,8 @@ pub(super) fn first_sentence(text: &str) -> String {
 }
 
 pub(super) fn shortened(line: &str) -> String {
-    let line = line.trim();
-    line.char_indices().nth(CHARACTERS_MAX).map_or_else(|| line.to_owned(), |(end, _)| format!("{}...", &line[..end]))
+    let line = line.trim().replace('\n', " ");
+    line.char_indices().nth(CHARACTERS_MAX).map_or_else(|| line.clone(), |(end, _)| format!("{}...", &line[..end]))
 }
 
 #[cfg(test)]
@@ -96,7 +103,11 @@ mod tests {
     use super::*;
 
     fn failure(compile_message: &str, error_output: &str) -> Failure {
-        Failure { compile_message: compile_message.to_owned(), error_output: error_output.to_owned() }
+        Failure {
+            compile_message: compile_message.to_owned(),
+            error_output: error_output.to_owned(),
+            hints: Vec::new(),
+        }
     }
 
     #[test]
@@ -112,6 +123,21 @@ mod tests {
             ("Hello\nEnter a number\n42", "Hello\n42", false),
         ] {
             assert_eq!(are_prompts_expected(output, expected), are_expected, "{output}");
+        }
+    }
+
+    #[test]
+    fn a_panic_is_named() {
+        for (output, error) in [
+            (
+                "\nthread 'main' (7) panicked at a.rs:5:2:\nParseIntError\nnote: run",
+                "panicked at a.rs:5:2: ParseIntError",
+            ),
+            ("thread 'main' has overflowed its stack\nfatal runtime error", "has overflowed its stack"),
+            ("panic: runtime error: index out of range\n\ngoroutine 1", "panic: runtime error: index out of range"),
+            ("don't panic: fine\nKeyError: 1", "KeyError: 1"),
+        ] {
+            assert_eq!(error_line(output).map(shortened).as_deref(), Some(error));
         }
     }
 

@@ -4,15 +4,15 @@ use std::path::PathBuf;
 
 use judge_relay_judging::Verdict;
 use judge_relay_judging::problem::scoring::Points;
+use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::causes::Diagnosis;
-use super::driver_errors::ErrorSite;
 use super::failure::Failure;
 use crate::hand_ins::files::Program;
 
-/// Why a result gives no grade.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+/// Why a result gives no grade. Stored gradings contain it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, thiserror::Error)]
 pub enum Withheld {
     #[error("its verdict kept changing while the report was made; grade again")]
     Changing,
@@ -20,18 +20,10 @@ pub enum Withheld {
     Outdated,
     #[error("it cannot be judged until the problem is corrected")]
     FaultyProblem,
-    #[error("its 0 is withheld, because the problem may be at fault")]
-    UnprovenZero,
-}
-
-/// Why a grade may be too low, although it counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Caveat {
-    /// With the case's number.
-    #[error("case {0} may be wrong")]
-    Case(usize),
-    #[error("the problem may be at fault")]
-    Problem,
+    #[error("its grade is withheld until the problem is proven")]
+    Unproven,
+    #[error("another try of this hand-in does better after a rejudge; grade it again")]
+    Overtaken,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,12 +33,6 @@ pub enum CaseResult {
     Partial,
     Failed,
     NotRun,
-}
-
-impl CaseResult {
-    pub fn has_credit(self) -> bool {
-        matches!(self, CaseResult::Passed | CaseResult::Partial)
-    }
 }
 
 /// A program whose submission is judged, parked or cancelled, or cannot be judged with this version of the problem.
@@ -70,8 +56,6 @@ pub struct Graded {
     pub withheld: Option<Withheld>,
     /// Whether the verdict is from an older version of the problem, and counts because the teacher has kept it.
     pub is_verdict_kept: bool,
-    /// Why the whole class's results make this one doubtful.
-    pub caveat: Option<Caveat>,
     pub is_excluded: bool,
     /// Whether an earlier run has made the submission.
     pub is_unchanged: bool,
@@ -80,13 +64,17 @@ pub struct Graded {
     /// Names the start, if the teacher may expect another one.
     pub choice: Option<String>,
     pub diagnosis: Diagnosis,
-    /// Known only in a language that has a driver.
-    pub error_site: ErrorSite,
 }
 
 impl Graded {
     pub fn is_accepted(&self) -> bool {
         self.has_verdict(Verdict::Accepted)
+    }
+
+    /// Whether the result tells something about the problem's current version.
+    pub fn is_current(&self) -> bool {
+        let counts = self.verdict.is_some() && !self.is_excluded && !self.is_verdict_kept;
+        counts && matches!(self.withheld, None | Some(Withheld::Unproven))
     }
 
     /// A checker may accept a program with fewer points.
@@ -109,8 +97,8 @@ impl Graded {
         self.cases.iter().zip(1..).filter(move |(result, _)| is_lost(result)).map(|(_, number)| number)
     }
 
-    /// The greatest try counts. A parked one may yet be the best. The table of results breaks ties in the same way: it
-    /// shows the earliest try with points, or else the newest, which has the most files.
+    /// The greatest try counts. A parked one may yet be the best. A tie goes to the earliest try with points, or
+    /// else to the newest, which has the most files.
     pub(super) fn rank(&self) -> impl Ord + use<> {
         let time = self.id.as_u128();
         (self.is_accepted(), self.verdict.is_none(), self.merit(), if self.is_zero() { time } else { !time })

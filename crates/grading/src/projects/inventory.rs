@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
+use judge_relay_judging::encoding::Encoding;
 use judge_relay_judging::languages::language_of_extension;
 use judge_relay_package::Archive;
 
@@ -33,12 +34,12 @@ pub struct Inventory {
 
 impl Inventory {
     /// `folder` has all hand-ins. `paths` are the visible files of the one that has `program`.
-    pub fn read(folder: &Path, program: &Program, paths: &[PathBuf]) -> Inventory {
+    pub fn read(folder: &Path, program: &Program, paths: &[PathBuf], encoding: Option<Encoding>) -> Inventory {
         let mut inventory = Inventory::default();
         let outer_files: BTreeSet<&Path> = paths.iter().map(|path| zips::on_disk(path)).collect();
         for file in outer_files {
             if zips::is_zip(file) && !paths.iter().any(|path| path == file) {
-                for name in Archive::entries(file).unwrap_or_default() {
+                for name in Archive::entries(file, encoding).unwrap_or_default() {
                     let name = composed(Path::new(&name)).replace('\\', "/");
                     inventory.add(file, &file.join(name.trim_matches('/')), name.ends_with('/'));
                 }
@@ -119,9 +120,8 @@ pub(super) fn name_of(file: &Path) -> String {
 }
 
 /// Whether a line or an item of a manifest begins with this library.
-fn lists(manifest: &[u8], library: &str) -> bool {
-    // The NULs are those of UTF-16, in which PowerShell saves the output of pip.
-    let text = String::from_utf8_lossy(manifest).to_lowercase().replace(['\0', '\u{fffd}', '"', ' ', '\t'], "");
+fn lists(manifest: &str, library: &str) -> bool {
+    let text = manifest.to_lowercase().replace(['\u{feff}', '"', ' ', '\t'], "");
     text.split(['\n', ',', '{', '['])
         .any(|item| item.split([':', '=', '<', '>', '~', ']', '\r']).next() == Some(library))
 }

@@ -14,5 +14,6 @@ mod references;
 pub mod search;
 mod starts;
 pub mod tries;
+pub mod unread;
 mod uses;
 mod whole;

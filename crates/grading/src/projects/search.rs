@@ -10,7 +10,7 @@ use judge_relay_judging::tokenizer;
 use super::names;
 use super::references::References;
 use super::uses::nearness;
-use crate::download::file_types::{self, Extensions};
+use crate::download::file_types::Extensions;
 use crate::download::paths::{file_name, folder, stem};
 use crate::download::zips::{self, FOLDER_MARKER, Reader};
 use crate::hand_ins::files::Program;
@@ -76,7 +76,7 @@ impl Search<'_> {
             let mut references = References::default();
             if let Some(language) = of_extension.or(language_of_part(&name)).or(start_language.as_deref()) {
                 // An unreadable file can still be imported by its name.
-                let text = file_types::text(reader.read(path).unwrap_or_default());
+                let text = reader.read(path).unwrap_or_default();
                 sources += 1;
                 bytes += text.len();
                 if sources > SOURCES_MAX || bytes > self.bytes_max {
@@ -110,10 +110,10 @@ fn filled_folders(files: &[File], start: &str) -> BTreeSet<String> {
     parts.flat_map(|file| folders_of(&file.name)).map(str::to_owned).collect()
 }
 
-/// The file that an earlier submission from this start had under `path`. 0.7.0 put `src/` before some paths.
+/// The file that an earlier submission from this start had under `path`.
 pub fn submitted_as<'a>(files: &'a [File], start: &Path, path: &str) -> Option<&'a Path> {
     let start = files.iter().find(|file| file.path == start)?;
-    let fitting = files.iter().filter(|file| Path::new(&file.name).ends_with(path.trim_start_matches("src/")));
+    let fitting = files.iter().filter(|file| Path::new(&file.name).ends_with(path));
     Some(&fitting.max_by_key(|file| nearness(&start.name, &file.name))?.path)
 }
 

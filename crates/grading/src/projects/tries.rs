@@ -12,7 +12,6 @@ use super::doubts::{self, Clues};
 use super::failure::shortened;
 use super::graded::Graded;
 use super::starts::Rank;
-use crate::download::file_types;
 use crate::download::zips::{ReadError, Reader};
 
 /// A remark explains the failure of up to this many other main files.
@@ -69,7 +68,7 @@ impl Try {
     pub fn read_further_files(&self, reader: &mut Reader) -> Result<Option<FurtherFiles>, ReadError> {
         let mut texts = BTreeMap::new();
         for (path, file) in &self.further_files {
-            texts.insert(path.clone(), file_types::text(reader.read(file)?));
+            texts.insert(path.clone(), reader.read(file)?);
         }
         Ok(FurtherFiles::new(self.source_path.clone(), texts))
     }

@@ -1,4 +1,6 @@
 //! Remembers the hashes of accepted outputs that differ from their answer, as in white space.
+//!
+//! Only the judger computes them. It keeps them in memory, separately for each tenant, answer and output comparison.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -24,7 +24,7 @@ const PROGRAM: &str = "sha256sum";
 /// The memory may include the file's page cache.
 const LIMITS: Limits = Limits { cpu_ms: 10_000, memory_bytes: 512 << 20, output_bytes: 1 << 20 };
 const LINE_BYTES_MAX: usize = 128;
-/// A sandbox in which the program has failed is not asked again for this long.
+/// A sandbox in which the program has failed is not asked again for this long. A warning is logged.
 const PAUSE: Duration = Duration::from_secs(60);
 
 /// The digests of one remote sandbox.

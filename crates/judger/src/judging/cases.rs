@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use judge_relay_judging::job::Case;
-use judge_relay_judging::job::result::{CaseResult, ExceededLimit, Kind, RUN_EXCERPT_BYTES};
+use judge_relay_judging::job::result::{CaseResult, ExceededLimit, Kind};
 use judge_relay_judging::problem::Convention;
 
 use super::Runner;
@@ -22,8 +22,9 @@ use crate::sandbox::{End, File, Outcome, SandboxError};
 /// The names of the files that a checker or interactor gets as arguments.
 pub const INPUT: &str = "case.input";
 pub const ANSWER: &str = "case.answer";
-/// How much of the program's error output is collected. It exceeds every excerpt, which so knows that it is cut.
-pub const ERROR_OUTPUT_BYTES: usize = RUN_EXCERPT_BYTES + 4;
+/// How much of the program's error output is collected. It has room for the 1,024 frames below Java's
+/// `StackOverflowError`, and for the 256 KiB that the local sandbox keeps from both ends of a longer output.
+pub const ERROR_OUTPUT_BYTES: usize = 257 << 10;
 /// A store with this much more room than a checker's log took has not cut that log.
 const ROOM_BEYOND_LOG: usize = 16 << 10;
 

@@ -1,7 +1,6 @@
 //! Compiles a program, and makes the command that runs it.
 
 use std::rc::Rc;
-use std::sync::Arc;
 use std::time::Instant;
 
 use judge_relay_judging::job;
@@ -14,10 +13,10 @@ use super::compile_time::CompileTime;
 use super::confirmation::{ExtraTime, Symptom};
 use super::precompiled_files::Purpose;
 use super::recent_programs::{Key, RecentProgram};
-use super::{Runner, compiler_message, killed_pass, script_encoding};
+use super::{Runner, compiler_message, killed_pass, script_encoding, source_error};
 use crate::content::Content;
 use crate::job::{AdmittedProgram, Role};
-use crate::languages::{GETS_PATH, Hint, Language, Precompiled, Recipe};
+use crate::languages::{GETS_PATH, Hint, Precompiled, Recipe};
 use crate::sandbox::{Command, Descriptor, End, File, Limits, Outcome, PROGRAM, SandboxError};
 
 pub const READ_SOURCE_BYTES_MAX: u64 = 1 << 20;
@@ -63,6 +62,8 @@ pub struct Compilation {
     pub symptom: Option<Symptom>,
     /// See [`Recipe::hints`].
     pub hints: Vec<Hint>,
+    /// See [`Recipe::own_files`].
+    pub own_files: Vec<String>,
     /// The compiler's CPU time in all tries. A program that was kept from an earlier job has cost none.
     pub cpu_ms: u64,
 }
@@ -89,27 +90,28 @@ impl Compilation {
     }
 
     /// Makes the message that the submitter sees.
-    fn for_user(mut self, note: &str, recipe: &Recipe, program: &AdmittedProgram) -> Compilation {
-        if !recipe.note.is_empty() {
-            self.report.get_or_insert(CompilerResult { time: 0, message: String::new() });
+    fn for_user(mut self, program: &AdmittedProgram) -> Compilation {
+        if matches!(self.result, Err(End::CpuLimit | End::WallLimit)) {
+            self.hints.push(timeout_hint(program));
         }
         if let Some(CompilerResult { message, .. }) = &mut self.report {
             if self.result.is_ok()
                 && let Some(included) = &program.spec.included
                 && (compiler_message::has_warning(message) || included.files.keys().any(|path| message.contains(path)))
             {
-                *message = compiler_message::only_about(|path| recipe.is_own(path), message);
+                *message = compiler_message::only_about(|path| self.own_files.iter().any(|own| own == path), message);
             }
             if self.result.is_err() {
                 *message = compiler_message::with_error_in_view(message, &program.spec);
             }
-            if matches!(self.result, Err(End::CpuLimit | End::WallLimit)) {
-                message.insert_str(0, &compiler_message::timeout_note(&program.spec));
-            }
-            *message = compiler_message::with_note(&format!("{}{note}", recipe.note), message, &program.spec);
+            *message = compiler_message::with_hints(&[], message, &program.spec);
         }
         self
     }
+}
+
+fn timeout_hint(program: &AdmittedProgram) -> Hint {
+    Hint::CompilerTimeout { limit_ms: program.spec.compiler_limits.cpu_ms }
 }
 
 pub struct Compiled {
@@ -159,12 +161,8 @@ impl<'p> Executable<'p> {
     }
 }
 
-/// A recipe depends on the sandbox's toolchain and on downloaded files, which were unknown when the job arrived.
-async fn recipe_for(
-    program: &AdmittedProgram,
-    toolchain: &Arc<Language>,
-    sources: &Sources,
-) -> Result<Recipe, SandboxError> {
+/// A recipe depends on downloaded files, which were unknown when the job arrived.
+async fn recipe_for(program: &AdmittedProgram, sources: &Sources) -> Result<Recipe, SandboxError> {
     let source = &sources.own;
     let mut included_text = String::new();
     for (path, content) in &sources.included {
@@ -174,12 +172,12 @@ async fn recipe_for(
         }
     }
     let is_known = matches!(program.spec.source, job::File::Text(_)) && included_text.is_empty();
-    if is_known && program.spec.further_files.is_none() && Arc::ptr_eq(toolchain, &program.recipe.language) {
+    if is_known && program.spec.further_files.is_none() {
         return Ok(program.recipe.clone());
     }
     let bytes = if source.size <= READ_SOURCE_BYTES_MAX { source.read().await? } else { Default::default() };
     let text = std::str::from_utf8(&bytes).unwrap_or_default();
-    let recipe = program.recipe.for_source(&program.spec, toolchain, text, &included_text, &sources.named_files);
+    let recipe = program.recipe.for_source(&program.spec, text, &included_text, &sources.named_files);
     Ok(recipe.unwrap_or_else(|_| program.recipe.clone()))
 }
 
@@ -216,14 +214,14 @@ impl Runner {
         sources: &Sources,
         extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
-        let mut recipe = recipe_for(program, &self.toolchain(&program.recipe.language), sources).await?;
+        let mut recipe = recipe_for(program, sources).await?;
         if program.role != Role::User {
             recipe.warnings.clear();
         }
         let time = &CompileTime::new(extra_time);
         let first = self.try_recipe(program, &recipe, sources, Purpose::FirstTry, time).await?;
         let mut reports = Vec::from_iter(first.report.clone());
-        let first = first.for_user("", &recipe, program);
+        let first = first.for_user(program);
         if first.is_final() {
             return Ok(first);
         }
@@ -238,24 +236,22 @@ impl Runner {
             recipe.compile = retry.compile;
             recipe.text = retry.text.or(recipe.text);
             recipe.further_files.extend(retry.files);
+            recipe.hints.extend(retry.hints);
             let next = self.try_recipe(program, &recipe, sources, Purpose::Retry, time).await?;
             reports.extend(next.report.clone());
             // The declaration that a retry adds can conflict with a function of the user.
             let blames_judger = next.report.as_ref().is_some_and(|report| report.message.contains(GETS_PATH));
             match next.result {
-                Ok(_) => return Ok(next.for_user(&retry.note, &recipe, program)),
+                Ok(_) => return Ok(next.for_user(program)),
                 Err(End::CpuLimit) => {
                     // This try might have succeeded, so the user learns of both its timeout and the earlier error.
                     let mut failed = first_adapted.unwrap_or(first);
-                    if let Some(CompilerResult { message, .. }) = &mut failed.report {
-                        let note = compiler_message::timeout_note(&program.spec);
-                        *message = compiler_message::with_note(&note, message, &program.spec);
-                    }
+                    failed.hints.push(timeout_hint(program));
                     return Ok(Compilation { cpu_ms: time.used_ms(), ..failed });
                 }
-                Err(_) if next.is_final() => return Ok(next.for_user("", &recipe, program)),
+                Err(_) if next.is_final() => return Ok(next.for_user(program)),
                 Err(_) if is_adapted && !blames_judger => {
-                    first_adapted = first_adapted.or(Some(next.for_user(&retry.note, &recipe, program)))
+                    first_adapted = first_adapted.or(Some(next.for_user(program)))
                 }
                 Err(_) => {}
             }
@@ -342,6 +338,7 @@ impl Runner {
         };
         let began_at = Instant::now();
         let hints = recipe.hints.clone();
+        let own_files = recipe.own_files();
         let source = recipe.text.clone().map_or_else(|| sources.own.clone(), Content::from);
         let source = script_encoding::corrected(&recipe.source, source).await?;
         if recipe.compile.is_empty() {
@@ -351,6 +348,7 @@ impl Runner {
                 report: None,
                 symptom: None,
                 hints,
+                own_files,
                 cpu_ms: 0,
             });
         }
@@ -362,6 +360,7 @@ impl Runner {
                 report: Some(report),
                 symptom: None,
                 hints,
+                own_files,
                 cpu_ms: time.used_ms(),
             });
         }
@@ -370,15 +369,34 @@ impl Runner {
         let cpu_ms = time.add(outcome.milliseconds());
         let report = CompilerResult { time: outcome.milliseconds(), message: outcome.messages.concat() };
         let Some(file) = outcome.kept_file.take().filter(|_| outcome.end == End::Exited(0)).map(Rc::new) else {
-            let symptom = Some(symptom_of_failure(&outcome, &report.message));
-            return Ok(Compilation { result: Err(outcome.end), report: Some(report), symptom, hints, cpu_ms });
+            // An operator's own self-test may check more, such as a library without which javac can't find a symbol.
+            let is_source_error = !recipe.language.is_customized() && source_error::is_reported(&report.message);
+            let symptom = Some(match symptom_of_failure(&outcome, &report.message) {
+                Symptom::Error if is_source_error => Symptom::SourceError,
+                other => other,
+            });
+            return Ok(Compilation {
+                result: Err(outcome.end),
+                report: Some(report),
+                symptom,
+                hints,
+                own_files,
+                cpu_ms,
+            });
         };
         if let Some(key) = key {
             let size = self.sandbox.get(&file, 0).await?.size;
             let recent = RecentProgram { file: Rc::clone(&file), report: report.clone(), began_at };
             self.recent_programs.borrow_mut().add(key, recent, size);
         }
-        Ok(Compilation { result: Ok(compiled(file, began_at)), report: Some(report), symptom: None, hints, cpu_ms })
+        Ok(Compilation {
+            result: Ok(compiled(file, began_at)),
+            report: Some(report),
+            symptom: None,
+            hints,
+            own_files,
+            cpu_ms,
+        })
     }
 
     /// Whatever this gives the compiler must be a part of [`Key`].

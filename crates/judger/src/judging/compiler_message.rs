@@ -1,7 +1,7 @@
 //! What a submitter sees of a compiler's message.
 
 use judge_relay_judging::job::Program;
-use judge_relay_judging::job::notes::{self, WORKS_ELSEWHERE};
+use judge_relay_judging::job::hints::ReportedHint;
 use judge_relay_judging::job::result::is_error_line;
 
 use super::cut;
@@ -9,17 +9,10 @@ use crate::sandbox::LOG_PART_BYTES;
 
 pub const BYTES_MAX: usize = 10 << 10;
 
-/// Puts a note before the message, and cuts both to the length that the job allows.
-pub fn with_note(note: &str, message: &str, program: &Program) -> String {
-    cut(&format!("{note}{message}"), program.message_bytes.min(BYTES_MAX)).to_owned()
-}
-
-pub fn timeout_note(program: &Program) -> String {
-    let seconds = program.compiler_limits.cpu_ms as f64 / 1000.0;
-    notes::line(&format!(
-        "{WORKS_ELSEWHERE} the compiler did not finish within its limit of {seconds} s. Use fewer sources and \
-         headers, or compute less at compile time."
-    ))
+/// Puts the hints before the message, and cuts both to the length that the job allows.
+pub fn with_hints(hints: &[ReportedHint], message: &str, program: &Program) -> String {
+    let lines: String = hints.iter().map(ReportedHint::line).collect();
+    cut(&(lines + message), program.message_bytes.min(BYTES_MAX)).to_owned()
 }
 
 /// gcc and clang end a warning with its flag, also if it has become an error.

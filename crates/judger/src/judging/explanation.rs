@@ -1,13 +1,13 @@
 //! Collects what a person needs to understand the result of a case.
 
 use judge_relay_judging::job::Explain;
-use judge_relay_judging::job::result::{EXCERPT_BYTES, Excerpt, Explanation, RUN_EXCERPT_BYTES};
+use judge_relay_judging::job::result::{EXCERPT_BYTES, Excerpt, Explanation, GAP, RUN_EXCERPT_BYTES};
 
 use super::cases::{CaseOutcome, CaseRun};
 use super::cut;
 use super::modes::alone;
 use crate::job::CaseMode;
-use crate::sandbox::{Command, End, SandboxError};
+use crate::sandbox::{Command, End, ErrorOutput, SandboxError};
 
 /// Beyond an excerpt, this many bytes are read. They complete its last character, and show that the file goes on.
 pub const LOOKAHEAD: usize = 4;
@@ -23,7 +23,7 @@ impl CaseRun<'_> {
             public: self.job.spec.cases[index].is_public,
             input: readable(&self.input.beginning(EXCERPT_BYTES + LOOKAHEAD)?, EXCERPT_BYTES),
             expected: self.expected()?,
-            error_output: end_of(&outcome.run.error_output.text, output_bytes),
+            error_output: both_ends(&outcome.run.error_output, output_bytes),
             difference: outcome.ruling.difference.clone(),
             ..Explanation::default()
         };
@@ -97,6 +97,18 @@ impl CaseRun<'_> {
     }
 }
 
+/// Java names an exception before its frames, and Python after them.
+fn both_ends(ErrorOutput { text, lacks_end }: &ErrorOutput, bytes_max: usize) -> Excerpt {
+    let end = end_of(text, bytes_max);
+    if !end.truncated {
+        return end;
+    }
+    let beginning = readable(text.as_bytes(), bytes_max / 2).text;
+    let beginning = format!("{}\n{GAP}", beginning.strip_suffix('\n').unwrap_or(&beginning));
+    let end = if *lacks_end { String::new() } else { end_of(&end.text, bytes_max - beginning.len()).text };
+    Excerpt { text: beginning + &end, truncated: true }
+}
+
 pub fn end_of(text: &str, bytes_max: usize) -> Excerpt {
     let text = text.replace('\0', "\u{fffd}");
     let start = text.ceil_char_boundary(text.len().saturating_sub(bytes_max));
@@ -113,5 +125,35 @@ fn signal_name(number: i32) -> String {
     match (1..).zip(SIGNALS.split_whitespace()).find(|(known, _)| *known == number) {
         Some((_, name)) => format!("SIG{name}"),
         None => format!("signal {number}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn excerpt(text: &str, lacks_end: bool) -> Excerpt {
+        both_ends(&ErrorOutput { text: text.to_owned(), lacks_end }, EXCERPT_BYTES)
+    }
+
+    #[test]
+    fn an_end_that_was_lost_is_not_made_up() {
+        let text = excerpt(&format!("first{}", "x".repeat(EXCERPT_BYTES)), true).text;
+        assert!(text.starts_with("first") && text.ends_with(GAP), "{text}");
+    }
+
+    #[test]
+    fn a_long_error_output_loses_its_middle() {
+        let whole = "x".repeat(EXCERPT_BYTES);
+        assert_eq!(excerpt(&whole, false), Excerpt { text: whole, truncated: false });
+        for filler in ["x", "好", "\0", "frame\n"] {
+            let long = format!("first{}last", filler.repeat(EXCERPT_BYTES));
+            let Excerpt { text, truncated } = excerpt(&long, false);
+            assert!(
+                text.starts_with("first") && text.contains(&format!("\n{GAP}")) && text.ends_with("last"),
+                "{text}"
+            );
+            assert!(truncated && text.len() <= EXCERPT_BYTES);
+        }
     }
 }

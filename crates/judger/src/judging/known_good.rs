@@ -39,14 +39,13 @@ pub struct PassedTest {
     pub version: String,
     /// What the operator should change in its set-up.
     pub warning: Option<String>,
-    pub is_preferred_toolchain: bool,
     pub duration: Duration,
 }
 
 impl Runner {
-    /// The self-test of a language, which also chooses its toolchain. Its commands have their limits beside `limit`.
+    /// The self-test of a language. Its commands have their limits beside `limit`.
     pub async fn test(&self, language: &Arc<Language>, limit: Duration) -> Tested<PassedTest> {
-        self.within(limit, self.test_toolchains(language)).await
+        self.within(limit, self.test_toolchain(language)).await
     }
 
     pub fn note_passed_test(&self, language: &str, passed: &PassedTest) {
@@ -72,23 +71,6 @@ impl Runner {
         Ok(Err(format!("its self-test hangs: it has not ended after {} s", limit.as_secs())))
     }
 
-    async fn test_toolchains(&self, language: &Arc<Language>) -> Tested<PassedTest> {
-        let Some(preferred) = &language.preferred else { return self.test_toolchain(language).await };
-        let reason = match self.test_toolchain(preferred).await? {
-            Ok(passed) => {
-                self.use_preferred_toolchain(language);
-                return Ok(Ok(PassedTest { is_preferred_toolchain: true, ..passed }));
-            }
-            Err(reason) if self.uses_preferred_toolchain(language) => return Ok(Err(reason)),
-            Err(reason) => reason,
-        };
-        let result = self.test_toolchain(language).await?;
-        if result.is_ok() {
-            log::info!("sandbox {} does without the preferred toolchain of {}: {reason}", self.name, language.name);
-        }
-        Ok(result.map_err(|other| format!("{reason}; with the other toolchain, {other}")))
-    }
-
     async fn test_toolchain(&self, language: &Arc<Language>) -> Tested<PassedTest> {
         let began_at = Instant::now();
         if let Err(reason) = self.try_known_good(language, true).await? {
@@ -97,17 +79,12 @@ impl Runner {
         let version = cut(&self.first_line(language, &language.version).await?, VERSION_BYTES).to_owned();
         let advice = self.first_line(language, &language.setup_check).await?;
         let warning = (!advice.is_empty()).then_some(advice);
-        Ok(Ok(PassedTest { version, warning, is_preferred_toolchain: false, duration: began_at.elapsed() }))
+        Ok(Ok(PassedTest { version, warning, duration: began_at.elapsed() }))
     }
 
-    /// Whether one of the language's toolchains reports its version, even if it can't run a program.
+    /// Whether the language's toolchain reports its version, even if it can't run a program.
     pub async fn has_toolchain(&self, language: &Arc<Language>) -> Result<bool, SandboxError> {
-        for toolchain in language.preferred.iter().chain([language]) {
-            if !self.first_line(toolchain, &toolchain.version).await?.is_empty() {
-                return Ok(true);
-            }
-        }
-        Ok(false)
+        Ok(!self.first_line(language, &language.version).await?.is_empty())
     }
 
     /// The first line that a command prints in the language's environment. Empty if the command is empty or fails.

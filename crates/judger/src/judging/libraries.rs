@@ -43,9 +43,8 @@ impl Runner {
             options: LanguageOptions::new(),
             ..program.spec.clone()
         };
-        let toolchain = self.toolchain(&program.recipe.language);
-        let text = imports + &toolchain.test;
-        let recipe = program.recipe.for_source(&probe, &toolchain, &text, "", &NamedFiles::default());
+        let text = imports + &program.recipe.language.test;
+        let recipe = program.recipe.for_source(&probe, &text, "", &NamedFiles::default());
         let recipe = recipe.map_err(anyhow::Error::msg)?;
         let outcome = self.run_compiler(&recipe, &text.into(), &jars, None, probe.compiler_limits.into()).await?;
         let compiler_message = outcome.messages.concat();

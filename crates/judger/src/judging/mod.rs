@@ -30,6 +30,8 @@ mod recent_programs;
 mod rulings;
 mod runner;
 mod script_encoding;
+mod shared_folders;
+mod source_error;
 mod step;
 mod syntax;
 mod testlib;
@@ -300,7 +302,7 @@ impl Judging {
         }
         self.progress.add_compiler_result(role, compilation.report);
         if role == Role::User {
-            self.progress.hints = compilation.hints;
+            self.progress.add_submission(&self.job.user, &compilation.hints, compilation.own_files);
         }
         let job = &self.job.spec;
         match compilation.result {
@@ -317,7 +319,7 @@ impl Judging {
                 Some(system_error(job, &why))
             }
             Err(end) if role == Role::User => Some(self.progress.finish(job, rulings::of_compiler(end), sandbox)),
-            Err(_) => Some(self.progress.finish_without_jury(job, role, sandbox)),
+            Err(_) => Some(self.progress.finish_without_jury(job, role, &compilation.hints, sandbox)),
         }
     }
 

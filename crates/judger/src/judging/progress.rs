@@ -6,6 +6,7 @@ use judge_relay_judging::job::result::{
 use judge_relay_judging::job::{Explain, Job};
 use judge_relay_judging::problem::Policy;
 use judge_relay_judging::problem::credit::{Credit, Scale};
+use judge_relay_judging::problem::further_files::is_source;
 use judge_relay_judging::problem::graders::{CaseGrade, Evaluation, Grade, Mark, Question};
 use judge_relay_judging::problem::scoring::{self, GroupScore, Score};
 
@@ -13,7 +14,7 @@ use super::checker_failure::BrokenDriver;
 use super::grader::GraderFailure;
 use super::rulings::is_judge_failure;
 use super::{checker_failure, compiler_message, cut, explained_cases};
-use crate::job::Role;
+use crate::job::{AdmittedProgram, Role};
 use crate::languages::Hint;
 
 /// The messages of all cases together, so that a result stays far below the 10 MiB that the service takes. The team
@@ -27,7 +28,7 @@ pub struct Progress {
     /// The distinct kinds of those cases.
     kinds: Vec<Kind>,
     /// Those that can explain the result of a case begin the compiler's message.
-    pub(super) hints: Vec<Hint>,
+    hints: Vec<Hint>,
     /// What the problem's grader has said so far.
     grades: Vec<Grade>,
     /// What the graders make of that, once all cases have their result.
@@ -69,6 +70,17 @@ impl Progress {
     pub(super) fn add_compiler_result(&mut self, role: Role, report: Option<CompilerResult>) {
         if let Some(report) = report {
             self.finish.result.extra.insert(role.field(), report);
+        }
+    }
+
+    /// Notes what compiling the user's program has shown.
+    pub(super) fn add_submission(&mut self, program: &AdmittedProgram, hints: &[Hint], own_files: Vec<String>) {
+        self.hints = hints.to_vec();
+        let mut included = program.spec.included.iter().flat_map(|included| included.files.keys());
+        let language = program.recipe.language.name.as_str();
+        // A header can have any name.
+        if included.any(|path| is_source(language, path) || matches!(language, "c" | "cpp")) {
+            self.finish.own_files = own_files;
         }
     }
 
@@ -176,20 +188,23 @@ impl Progress {
             });
         }
         let hints = self.hints.iter().filter(|hint| result.cases.iter().any(|case| hint.may_explain(case.kind)));
-        let notes: String = hints.map(Hint::note).collect();
-        if !notes.is_empty() {
+        finish.hints = hints.map(Hint::reported).collect();
+        if !finish.hints.is_empty() {
             let empty = CompilerResult { time: 0, message: String::new() };
             let report = result.extra.entry(Role::User.field()).or_insert(empty);
-            report.message = compiler_message::with_note(&notes, &report.message, &job.program);
+            report.message = compiler_message::with_hints(&finish.hints, &report.message, &job.program);
         }
         result.sandbox = sandbox.to_owned();
         finish
     }
 
     /// The finish of a job whose checker or interactor does not compile.
-    pub(super) fn finish_without_jury(&self, job: &Job, role: Role, sandbox: &str) -> Finish {
+    pub(super) fn finish_without_jury(&self, job: &Job, role: Role, hints: &[Hint], sandbox: &str) -> Finish {
         let program = checker_failure::program_of(role);
-        let errors = self.finish.result.extra.get(role.field()).map(|report| report.message.clone());
+        let hints =
+            Vec::from_iter(hints.iter().filter(|hint| hint.may_explain(Kind::CompileError)).map(Hint::reported));
+        let report = self.finish.result.extra.get(role.field());
+        let errors = report.map(|report| compiler_message::with_hints(&hints, &report.message, &job.program));
         let message = format!("the {program} does not compile");
         let checker_failure = Some(CheckerFailure::of_source(program, message, errors.unwrap_or_default()));
         Finish { checker_failure, ..self.finish(job, Kind::SystemCompileError, sandbox) }

@@ -1,4 +1,7 @@
 //! The programs that users have just compiled in one sandbox, so that a run and then a submission compile only once.
+//!
+//! A program isn't reused in a rejudge, if it uses `__DATE__` or `__TIME__`, if it comes with an included file larger
+//! than 1 MiB, or if the sandbox runs without isolation.
 
 use std::collections::VecDeque;
 use std::rc::Rc;

@@ -21,6 +21,12 @@ const JURY: &str = "the checker or interactor";
 const EXIT_WITHOUT_OK: &str = "the checker or interactor exited with 0 and did not print `ok` first, which the \
     convention heng takes as a wrong answer. To accept, it must print `ok`. Its arguments are the input, the \
     program's output and the answer, in this order.";
+const SILENT_EXIT: &str = "It printed nothing, which the convention heng doesn't allow. To accept, it must print `ok`. \
+    If its exit code is its answer, upload the problem with the convention testlib.";
+const UNCAUGHT_EXCEPTION: &str = "had an uncaught exception. If a malformed output can cause that, catch the exception \
+    and reject the output.";
+/// What Python's `input()` raises in an interactor if the program has ended without replying.
+const MISSING_REPLY: &str = "\nEOFError: EOF when reading a line";
 /// A checker whose message begins like this means to reject, although it exits with 0.
 const REJECTIONS: [&str; 7] = ["wa", "wrong", "incorrect", "fail", "partial", "points", "unexpected"];
 
@@ -65,6 +71,7 @@ pub fn is_judge_failure(kind: Kind) -> bool {
     matches!(
         kind,
         Kind::SystemError
+            | Kind::SystemUnsupported
             | Kind::SystemTimeLimitExceed
             | Kind::SystemMemoryLimitExceed
             | Kind::SystemOutpuLimitExceeded
@@ -139,11 +146,18 @@ fn by_convention(program: &AdmittedProgram, outcome: &Outcome, scale: Scale) -> 
     if cannot_start(program, outcome) {
         return Ruling::new(Kind::SystemRuntimeError, format!("{JURY} cannot start"));
     }
-    let message = outcome.messages.iter().map(|message| cut(message, MESSAGE_BYTES).trim()).collect();
-    let end = end_of_jury(program, outcome);
+    let message: String = outcome.messages.iter().map(|message| cut(message, MESSAGE_BYTES).trim()).collect();
+    let end = outcome.end;
+    let is_uploaded = program.spec.defaults != Defaults::Heng;
     match program.convention {
         Convention::Heng | Convention::Testlib if cms::is_from_its_testlib(end, outcome) => {
             of_failed_jury(end, cms::WRONG_CONVENTION)
+        }
+        Convention::Heng | Convention::Testlib if is_uploaded && has_thrown(program, outcome) => {
+            Ruling::new(Kind::SystemRuntimeError, format!("{JURY} {UNCAUGHT_EXCEPTION}"))
+        }
+        Convention::Heng if is_uploaded && end == End::Exited(OK) && message.is_empty() => {
+            of_failed_jury(end, SILENT_EXIT)
         }
         Convention::Heng => by_heng(end, message),
         Convention::Testlib => testlib::ruling(end, error_output(outcome), message, scale),
@@ -161,21 +175,17 @@ fn is_dotnet_abort(program: &AdmittedProgram, end: End) -> bool {
     program.recipe.language.name == "csharp" && aborts.contains(&end)
 }
 
-/// .NET aborts at an unhandled exception. That counts as the exit with 1 of Mono, Java and Python.
-fn end_of_jury(program: &AdmittedProgram, outcome: &Outcome) -> End {
+/// Whether an exception has given a checker or interactor an exit code that looks like a ruling. That code is 1 in most
+/// languages, 2 in Go, and 0 if the exception only ended a thread.
+fn has_thrown(program: &AdmittedProgram, outcome: &Outcome) -> bool {
     let errors = error_output(outcome);
-    let has_thrown = is_dotnet_abort(program, outcome.end) && errors.contains("Unhandled exception.");
-    if has_thrown && !program.recipe.language.is_out_of_memory(errors) {
-        End::Exited(WRONG_ANSWER)
-    } else {
-        outcome.end
-    }
+    let lacks_reply = program.role == Role::Interactor && errors.contains(MISSING_REPLY);
+    matches!(outcome.end, End::Exited(OK..=WRONG_FORMAT)) && program.recipe.language.has_thrown(errors) && !lacks_reply
 }
 
 /// An interpreter that cannot load a checker exits with 1, which would otherwise mean a wrong answer.
 pub fn cannot_start(program: &AdmittedProgram, outcome: &Outcome) -> bool {
-    end_of_jury(program, outcome) == End::Exited(WRONG_ANSWER)
-        && program.recipe.language.cannot_start(error_output(outcome))
+    outcome.end == End::Exited(WRONG_ANSWER) && program.recipe.language.cannot_start(error_output(outcome))
 }
 
 /// How the installation could have made a checker or interactor reject, or fail.

@@ -1,7 +1,7 @@
 //! One sandbox, with the test data and the compiled programs that it keeps for later jobs.
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -15,7 +15,6 @@ use super::recent_programs::RecentPrograms;
 use crate::cache::{Cache, ENTRY_BYTES_MIN};
 use crate::content::Content;
 use crate::digests::Digests;
-use crate::languages::Language;
 use crate::memory;
 use crate::network::{Direction, Route, SMALL_FILE_BYTES};
 use crate::sandbox::{Command, File, Outcome, Sandbox, SandboxError};
@@ -44,8 +43,6 @@ pub struct Runner {
     pub(super) programs: Cache<Compilation>,
     pub(super) recent_programs: RefCell<RecentPrograms>,
     pub(super) precompiled_files: RefCell<PrecompiledFiles>,
-    /// The languages whose preferred toolchain has worked here.
-    preferring: RefCell<BTreeSet<String>>,
     /// How long the last passed self-test of each language has taken.
     pub(super) test_durations: RefCell<BTreeMap<String, Duration>>,
     /// When a command last ended here.
@@ -72,25 +69,9 @@ impl Runner {
             programs: Cache::new(PROGRAMS_MAX * ENTRY_BYTES_MIN),
             recent_programs: RefCell::new(RecentPrograms::new(cache_bytes / RECENT_PROGRAMS_DIVISOR)),
             precompiled_files: RefCell::default(),
-            preferring: RefCell::default(),
             test_durations: RefCell::default(),
             ran_at: Cell::default(),
         }
-    }
-
-    /// There is no way back: after a passing fault, the lesser toolchain would give wrong verdicts.
-    pub fn use_preferred_toolchain(&self, language: &Language) {
-        self.preferring.borrow_mut().insert(language.name.clone());
-    }
-
-    pub(super) fn uses_preferred_toolchain(&self, language: &Language) -> bool {
-        self.preferring.borrow().contains(&language.name)
-    }
-
-    /// The language with the commands for this sandbox.
-    pub(super) fn toolchain(&self, language: &Arc<Language>) -> Arc<Language> {
-        let preferred = language.preferred.as_ref().filter(|_| self.uses_preferred_toolchain(language));
-        Arc::clone(preferred.unwrap_or(language))
     }
 
     pub fn forget_files(&self) {

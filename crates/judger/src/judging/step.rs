@@ -14,6 +14,7 @@ use super::compiler::{Compilation, Compiled, Executable, Sources};
 use super::confirmation::{Check, Conditions, Decision, Evidence, PassedCheck, Run, Symptom, decide};
 use super::grader::GraderFailure;
 use super::progress::CaseContext;
+use super::shared_folders;
 use crate::content::Content;
 use crate::job::{AdmittedJob, AdmittedProgram, Role};
 use crate::metrics::Counter;
@@ -23,7 +24,7 @@ use crate::sandbox::{End, SandboxError};
 use crate::test_data::{Archive, TestData, normalised};
 
 /// The room that a store must have left after a run. It exceeds the messages, which the sandbox has deleted by then.
-const ROOM_AFTER_RUN: usize = 3 * ERROR_OUTPUT_BYTES;
+const ROOM_AFTER_RUN: usize = 2 * ERROR_OUTPUT_BYTES;
 /// The same after a compiler, which deletes a program that it could not write.
 const ROOM_AFTER_COMPILER: usize = 4 << 20;
 const NOT_EXECUTABLE: &str = "the compiler made a file that cannot be executed; the source must be a main program";
@@ -213,7 +214,7 @@ impl Task {
             Err(error) if is_not_executable(&error) => return self.judge_not_executable(&case_run.user).await,
             outcome => outcome?,
         };
-        let outcome = match outcome {
+        let mut outcome = match outcome {
             Ok(outcome) => outcome,
             Err(NeedsDrainedPipes { end }) => {
                 let run = Run { needs_drained_pipes: true, ..self.with_evidence(None).await? };
@@ -221,6 +222,14 @@ impl Task {
                 return Ok(JudgedCase::unexplained(result, run, Some(end)));
             }
         };
+        let recipe = &case_run.user.compiled.recipe;
+        if recipe.may_use_shared_folders
+            && self.runner.sandbox.refuses_shared_folders()
+            && let Some(ruling) =
+                shared_folders::ruling(outcome.ruling.kind, &recipe.language.name, &outcome.run.error_output.text)
+        {
+            outcome.ruling = ruling;
+        }
         let kind = outcome.ruling.kind;
         // The output still exists during the check, so a store that it has filled is still full.
         let mut run = self.with_evidence(outcome.symptom.filter(|_| self.context.can_change_result(kind))).await?;
@@ -364,7 +373,8 @@ mod tests {
             [(Role::User, 30_000, false), (Role::User, 30_001, true), (Role::Checker, 30_001, false)]
         {
             let result = Err(End::Exited(1));
-            let compilation = Compilation { result, report: None, symptom: None, hints: Vec::new(), cpu_ms };
+            let compilation =
+                Compilation { result, report: None, symptom: None, hints: Vec::new(), own_files: Vec::new(), cpu_ms };
             let run = run_of(Step::Compile(role), None);
             assert_eq!(Output::Compiled { role, compilation, run }.is_slow(), is_slow);
         }

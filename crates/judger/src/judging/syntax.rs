@@ -41,8 +41,7 @@ impl Executable<'_> {
         let scripts = further.into_iter().map(|(path, file)| (path, file));
         for (path, file) in [(&recipe.source, &self.compiled.file)].into_iter().chain(scripts) {
             if let Some(found) = self.check_syntax(runner, path, file, run).await.ok()? {
-                let message = compiler_message::with_note(&recipe.note, &found.message, &self.program.spec);
-                return Some(CompilerResult { message, ..found });
+                return Some(found);
             }
         }
         None
@@ -101,7 +100,7 @@ impl Executable<'_> {
             ..Command::new(arguments, vec![Descriptor::Empty, message, message], spec.compiler_limits.into())
         };
         let [outcome] = runner.run([command]).await?;
-        let message = compiler_message::with_note("", &outcome.messages.concat(), spec);
+        let message = compiler_message::with_hints(&[], &outcome.messages.concat(), spec);
         Ok(matches!(outcome.end, End::Exited(1..)).then(|| CompilerResult { time: outcome.milliseconds(), message }))
     }
 }

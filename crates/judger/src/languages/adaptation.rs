@@ -2,13 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use super::Hint;
+
 /// Changed sources, which are tried after the originals have failed to compile.
 pub struct Adaptation {
     pub text: String,
     /// The changed ones among the submission's further files.
     pub files: BTreeMap<String, String>,
-    /// Tells the author what was changed.
-    pub note: String,
+    /// They tell the author what was changed.
+    pub hints: Vec<Hint>,
 }
 
 /// The compiled sources of a submission.
@@ -20,10 +22,10 @@ pub struct Sources<'a> {
 
 impl Sources<'_> {
     /// `None` if `change` changes no source.
-    pub fn adapted(&self, change: impl Fn(&str) -> Option<String>, note: &str) -> Option<Adaptation> {
+    pub fn adapted(&self, change: impl Fn(&str) -> Option<String>, hints: Vec<Hint>) -> Option<Adaptation> {
         let changed = self.further.iter().filter_map(|(path, text)| Some((path.to_string(), change(text)?)));
         let files: BTreeMap<String, String> = changed.collect();
         let text = change(self.start).or_else(|| (!files.is_empty()).then(|| self.start.to_owned()))?;
-        Some(Adaptation { text, files, note: note.to_owned() })
+        Some(Adaptation { text, files, hints })
     }
 }

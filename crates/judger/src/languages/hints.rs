@@ -1,7 +1,7 @@
-//! Finds the mistakes in a source that a verdict does not explain. Only the source is read, so the submitter may see a
-//! hint even if all cases are secret.
+//! Finds the mistakes in a source that a verdict does not explain, and words all of the judger's hints. None depends on
+//! a case's data, so the submitter may see a hint even if all cases are secret.
 
-use judge_relay_judging::job::notes::{self, HIDES_LIBRARY, WORKS_ELSEWHERE};
+use judge_relay_judging::job::hints::{HintCode, ReportedHint, WORKS_ELSEWHERE};
 use judge_relay_judging::job::result::Kind;
 use judge_relay_judging::tokenizer;
 
@@ -10,6 +10,8 @@ use super::specifics;
 
 /// A driver with one of these texts is taken to keep what a submission prints out of the output.
 const REDIRECTIONS: [&str; 4] = ["dup2", "rdbuf", "setOut", "stdout"];
+/// So many paths fit into a hint, and leave room for the compiler's own message.
+const PATHS_MAX: usize = 3;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hint {
@@ -33,9 +35,23 @@ pub enum Hint {
     Path(String),
     /// The program runs in this folder, and not at the top.
     WorkingFolder(String),
+    /// These files of the submission had to give way to the problem's.
+    FilesLeftOut(Vec<String>),
+    /// In C and C++, the driver's `main` is used.
+    MainRenamed,
+    /// In Java, the submission was moved to the driver's package.
+    PackageIgnored,
+    /// The source was compiled without `ONLINE_JUDGE`.
+    MacroUndefined,
+    /// The compiler has used up this much CPU time.
+    CompilerTimeout { limit_ms: u64 },
 }
 
 impl Hint {
+    pub fn of_left_out(paths: Vec<String>) -> Option<Hint> {
+        (!paths.is_empty()).then_some(Hint::FilesLeftOut(paths))
+    }
+
     pub fn may_explain(&self, kind: Kind) -> bool {
         match self {
             Hint::MainWithoutInt | Hint::MissingReader(_) => kind == Kind::RuntimeError,
@@ -43,6 +59,12 @@ impl Hint {
             Hint::Toolchain(_) => kind != Kind::Accepted,
             // The problem's tests may have passed only because they called the submission's class.
             Hint::HiddenClass { .. } => true,
+            // These say what the judger did, which matters for any result.
+            Hint::FilesLeftOut(_)
+            | Hint::MainRenamed
+            | Hint::PackageIgnored
+            | Hint::MacroUndefined
+            | Hint::CompilerTimeout { .. } => true,
             Hint::Include(_) => kind == Kind::CompileError,
             Hint::SeveralReaders | Hint::LostLines | Hint::Path(_) | Hint::WorkingFolder(_) => {
                 !matches!(kind, Kind::Accepted | Kind::CompileError)
@@ -50,8 +72,31 @@ impl Hint {
         }
     }
 
-    /// A line for the compiler's message.
-    pub fn note(&self) -> String {
+    pub fn reported(&self) -> ReportedHint {
+        ReportedHint { code: self.code(), text: self.text() }
+    }
+
+    fn code(&self) -> HintCode {
+        match self {
+            Hint::MainWithoutInt => HintCode::MainWithoutInt,
+            Hint::Prompt => HintCode::Prompt,
+            Hint::Toolchain(_) => HintCode::Toolchain,
+            Hint::SeveralReaders => HintCode::SeveralReaders,
+            Hint::LostLines => HintCode::LostLines,
+            Hint::MissingReader(_) => HintCode::MissingReader,
+            Hint::HiddenClass { .. } => HintCode::HiddenClass,
+            Hint::Include(_) => HintCode::Include,
+            Hint::Path(_) => HintCode::Path,
+            Hint::WorkingFolder(_) => HintCode::WorkingFolder,
+            Hint::FilesLeftOut(_) => HintCode::FilesLeftOut,
+            Hint::MainRenamed => HintCode::MainRenamed,
+            Hint::PackageIgnored => HintCode::PackageIgnored,
+            Hint::MacroUndefined => HintCode::MacroUndefined,
+            Hint::CompilerTimeout { .. } => HintCode::CompilerTimeout,
+        }
+    }
+
+    fn text(&self) -> String {
         let text = match self {
             Hint::MainWithoutInt => {
                 "main must return int. With `void main`, the program ends with an arbitrary exit code, and any code \
@@ -77,15 +122,39 @@ impl Hint {
                  `require('fs').readFileSync(0, 'utf8').split('\\n')`."
             ),
             Hint::HiddenClass { package, class } => &format!(
-                "your class {class} ({class}.java) {HIDES_LIBRARY} java.{package}.{class} from the problem's code. \
-                 Rename it, unless the task asks for a class of that name."
+                "your class {class} ({class}.java) hides the library's java.{package}.{class} from the problem's \
+                 code. Rename it, unless the task asks for a class of that name."
             ),
             Hint::WorkingFolder(folder) => {
                 &format!("your program ran in the folder {folder}, because its paths seem to begin there.")
             }
             Hint::Include(text) | Hint::Path(text) => &format!("{WORKS_ELSEWHERE} {text}"),
+            Hint::FilesLeftOut(paths) => &text_of_left_out(paths),
+            Hint::MainRenamed => "the problem has its own main function, so yours was renamed to unused_main.",
+            Hint::PackageIgnored => "the problem does not use your package, so that line was ignored.",
+            Hint::MacroUndefined => "the source compiles only without ONLINE_JUDGE, so that was left undefined.",
+            Hint::CompilerTimeout { limit_ms } => &format!(
+                "{WORKS_ELSEWHERE} the compiler did not finish within its limit of {} s. Use fewer sources and \
+                 headers, or compute less at compile time.",
+                *limit_ms as f64 / 1000.0
+            ),
         };
-        notes::line(text)
+        text.to_owned()
+    }
+}
+
+fn text_of_left_out(paths: &[String]) -> String {
+    let shown = paths[..paths.len().min(PATHS_MAX)].join(", ");
+    match paths.len() {
+        1 => format!(
+            "your {shown} was left out, because the problem uses a file or module of that name. If your program needs \
+             it, rename it."
+        ),
+        count => format!(
+            "{count} of your files were left out, because the problem uses files or modules of those names. Rename \
+             those that your program needs: {shown}{}",
+            if count > PATHS_MAX { ", ..." } else { "." }
+        ),
     }
 }
 
@@ -135,6 +204,12 @@ mod tests {
 
     fn find(language: &str, sources: &[&str], driver: Option<&str>) -> Vec<Hint> {
         super::find(language, &TABLES[language].contest.prompts, sources, driver)
+    }
+
+    #[test]
+    fn a_long_list_of_files_is_cut() {
+        assert!(text_of_left_out(&["a", "b", "c"].map(String::from)).ends_with(": a, b, c."));
+        assert!(text_of_left_out(&["a", "b", "c", "d"].map(String::from)).ends_with(": a, b, c, ..."));
     }
 
     #[test]

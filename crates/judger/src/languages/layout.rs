@@ -5,7 +5,6 @@ use std::path::Path;
 
 use judge_relay_judging::java_outline::{self, Outline};
 use judge_relay_judging::job::File;
-use judge_relay_judging::job::notes::{self, LEFT_OUT};
 use judge_relay_judging::languages::extension_of;
 use judge_relay_judging::problem::further_files::{folders_of, is_compiled, is_source};
 use judge_relay_judging::problem::{FurtherFiles, Included};
@@ -20,8 +19,6 @@ use super::python::imports;
 const STANDARD_HEADERS: &str = "assert complex ctype errno fcntl features fenv float inttypes iso646 limits locale \
     malloc math memory pthread setjmp signal stdalign stdarg stdatomic stdbool stddef stdint stdio stdlib stdnoreturn \
     string strings tgmath threads time uchar unistd wchar wctype";
-/// So many paths fit into a note, and leave room for the compiler's own message.
-const NOTED_MAX: usize = 3;
 
 /// What a submission's files are placed among.
 pub struct Surroundings<'a> {
@@ -57,8 +54,8 @@ pub struct Layout {
     pub working_folder: String,
     /// The folders in which C and C++ look for headers.
     pub header_folders: BTreeSet<String>,
-    /// Names the files that were left out. May be empty.
-    pub note: String,
+    /// The paths of the submission's files that had to give way to the problem's.
+    pub left_out: Vec<String>,
 }
 
 impl Layout {
@@ -148,7 +145,7 @@ impl Surroundings<'_> {
             pasted,
             working_folder: String::new(),
             header_folders: folders.map(str::to_owned).collect(),
-            note: left_out_note(&left_out),
+            left_out,
             files: files.iter().map(|(path, text)| (path.to_string(), text.to_string())).collect(),
             source,
             forwarder,
@@ -274,21 +271,6 @@ pub fn name(path: &str) -> &str {
     &path[folder(path).len()..]
 }
 
-pub fn left_out_note(paths: &[String]) -> String {
-    let shown = paths[..paths.len().min(NOTED_MAX)].join(", ");
-    match paths.len() {
-        0 => String::new(),
-        1 => notes::line(&format!(
-            "your {shown} was {LEFT_OUT} uses a file or module of that name. If your program needs it, rename it."
-        )),
-        count => notes::line(&format!(
-            "{count} of your files were {LEFT_OUT} uses files or modules of those names. Rename those that your \
-             program needs: {shown}{}",
-            if count > NOTED_MAX { ", ..." } else { "." }
-        )),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -339,7 +321,7 @@ mod tests {
             for path in hiding {
                 let layout = layout(language, of_problem, &[&source, path]);
                 assert_eq!(paths(&layout), [&source], "{path}");
-                assert!(layout.note.contains(path), "{path}");
+                assert_eq!(layout.left_out, [*path]);
             }
         }
     }
@@ -349,7 +331,7 @@ mod tests {
         let problem = ["main.py", "grader.py", "lib/tools.py", "words.txt"];
         for path in ["grader.txt", "lib/more.py", "own/grader.py", "words.py", "queue.py", "stack.py", "own/json.py"] {
             let layout = layout("python", &problem, &["solution.py", path]);
-            assert_eq!((paths(&layout), layout.note.as_str()), (vec!["solution.py", path], ""));
+            assert_eq!((paths(&layout), layout.left_out.len()), (vec!["solution.py", path], 0));
         }
     }
 
@@ -369,14 +351,18 @@ mod tests {
         ] {
             let driver = format!("main.{}", extension_of(language));
             let layout = layout_with(language, included_text, &[&driver], &["", path]);
-            assert_eq!((layout.files.contains_key(path), layout.note.is_empty()), (stays, stays), "{included_text}");
+            assert_eq!(
+                (layout.files.contains_key(path), layout.left_out.is_empty()),
+                (stays, stays),
+                "{included_text}"
+            );
         }
     }
 
     #[test]
     fn a_source_without_a_path_gives_way() {
         let script = layout("python", &["main.py"], &["", "solution.py"]);
-        assert_eq!((paths(&script), script.note.as_str()), (vec!["solution.py"], ""));
+        assert_eq!((paths(&script), script.left_out.len()), (vec!["solution.py"], 0));
         assert_eq!(layout("c", &["main.c"], &["", "solution.c"]).compiled, ["src.c"]);
     }
 
@@ -387,11 +373,5 @@ mod tests {
         let moved = layout("python", &["main.py"], &["src/mine.py", "src/a.py"]);
         assert_eq!(paths(&moved), ["solution.py", "a.py", "mine.py", "src/a.py"]);
         assert_eq!(paths(&layout("c", &["main.c"], &["src/mine.c", "a.c"])), ["src/mine.c", "a.c"]);
-    }
-
-    #[test]
-    fn a_long_note_is_cut() {
-        assert!(left_out_note(&["a", "b", "c"].map(String::from)).ends_with(": a, b, c.\n"));
-        assert!(left_out_note(&["a", "b", "c", "d"].map(String::from)).ends_with(": a, b, c, ...\n"));
     }
 }

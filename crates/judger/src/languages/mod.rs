@@ -28,6 +28,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, bail, ensure};
 use judge_relay_judging::job::{Defaults, File, Program};
+use judge_relay_judging::problem::TIME_FACTOR;
 use judge_relay_judging::problem::stored::LanguageOptions;
 use regex_lite::Regex;
 use serde_json::Value;
@@ -55,6 +56,8 @@ pub struct Language {
     pub aliases: Vec<String>,
     /// The file extensions that the operator has given it, in lower case and without dot.
     pub extensions: Vec<String>,
+    /// The time factor for the whole site, in percent. The service applies it when it builds a job.
+    pub time_percent: u32,
     /// Further files that the local sandbox must show.
     pub paths: Vec<PathBuf>,
     pub can_check: bool,
@@ -66,14 +69,13 @@ pub struct Language {
     pub setup_check: Vec<String>,
     /// It is built in, and the operator has not named it.
     pub is_optional: bool,
-    /// The same language with a better toolchain, for the sandboxes in which that passes the self-test.
-    pub preferred: Option<Arc<Language>>,
     /// Finds the scripts in a stack trace; its first group is the path. Only for an interpreter that parses a whole
     /// script before it runs any of it.
     pub stack_frame: Option<Regex>,
     needs_hint: Regex,
     out_of_memory: Vec<Regex>,
     cannot_start: Vec<Regex>,
+    uncaught_exception: Vec<Regex>,
     tables: Arc<Tables>,
 }
 
@@ -140,25 +142,27 @@ impl Languages {
 }
 
 impl Language {
-    fn new(name: &str, mut tables: Tables) -> anyhow::Result<Arc<Language>> {
-        let preferred = tables.preferred.take().map(|preferred| Language::new(name, *preferred)).transpose()?;
+    fn new(name: &str, tables: Tables) -> anyhow::Result<Arc<Language>> {
         let table = &tables.long_form;
         ensure!(tables.contest.paths == table.paths, "paths apply to all problems; move them out of contest");
+        let time_factor = tables.contest.time_factor;
+        ensure!(TIME_FACTOR.contains(&time_factor), "time_factor must be from 0.1 to 100, not {time_factor}");
         let language = Arc::new(Language {
             name: name.to_owned(),
             aliases: table.aliases.clone(),
             extensions: table.extensions.iter().map(|text| extension(text)).collect::<anyhow::Result<_>>()?,
+            time_percent: (time_factor * 100.0).round() as u32,
             paths: table.paths.clone(),
             can_check: table.can_check,
             test: table.test.clone(),
             version: table.version.clone(),
             setup_check: table.setup_check.clone(),
             is_optional: !tables.is_in_operators_file,
-            preferred,
             stack_frame: patterns(table.stack_frame.as_slice()).context("stack_frame")?.pop(),
             needs_hint: Regex::new(&table.hint.if_source).context("hint.if_source must be a regular expression")?,
             out_of_memory: patterns(&table.out_of_memory).context("out_of_memory")?,
             cannot_start: patterns(&table.cannot_start).context("cannot_start")?,
+            uncaught_exception: patterns(&table.uncaught_exception).context("uncaught_exception")?,
             tables: Arc::new(tables),
         });
         for defaults in [Defaults::Heng, Defaults::Contest { online_judge: true }] {
@@ -201,6 +205,11 @@ impl Language {
         (!text.is_empty() && self.needs_hint.is_match(source)).then(|| Hint::Toolchain(text.clone()))
     }
 
+    /// Whether the operator's file defines or changes it.
+    pub fn is_customized(&self) -> bool {
+        self.tables.is_in_operators_file
+    }
+
     /// Whether the runtime says that a failed program ran out of memory.
     pub fn is_out_of_memory(&self, error_output: &str) -> bool {
         self.out_of_memory.iter().any(|pattern| pattern.is_match(error_output))
@@ -209,6 +218,11 @@ impl Language {
     /// Whether a checker or interactor failed before it could look at anything.
     pub fn cannot_start(&self, error_output: &str) -> bool {
         self.cannot_start.iter().any(|pattern| pattern.is_match(error_output))
+    }
+
+    /// Whether the runtime says that an exception ended one of the program's threads.
+    pub fn has_thrown(&self, error_output: &str) -> bool {
+        self.uncaught_exception.iter().any(|pattern| pattern.is_match(error_output))
     }
 }
 

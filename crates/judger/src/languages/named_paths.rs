@@ -287,7 +287,7 @@ mod tests {
             ("a.py", "open('x.txt')", "data/x.txt", "does not lead to data/x.txt"),
             ("a.py", r"print('Data', 'x.txt\n', 'data\n'); open('data/' + 'x.txt')", "data/x.txt", ""),
         ] {
-            let notes: String = named(start, text, others).hints("").map(|hint| hint.note()).collect();
+            let notes: String = named(start, text, others).hints("").map(|hint| hint.reported().text).collect();
             assert!(notes.contains(expected) && notes.is_empty() == expected.is_empty(), "{text}: {notes}");
         }
     }

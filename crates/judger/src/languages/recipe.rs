@@ -31,6 +31,18 @@ const IN_FOLDER: &str = r#"cd "./$0" && exec "$@""#;
 /// A program with one of these texts creates its own folders, and may need them to be new or empty.
 const FOLDER_CREATORS: [&str; 3] = ["createDirector", "create_director", "mkdir"];
 const OWN_PIPES: &str = include_str!("own_pipes.bash");
+/// A source that contains one of these may need `/tmp`, or `/dev/shm` for a semaphore or shared memory.
+const SHARED_FOLDER_USES: [&str; 9] = [
+    "tmpfile(",
+    "tmpnam(",
+    "sem_open(",
+    "shm_open(",
+    "multiprocessing",
+    "ProcessPoolExecutor",
+    "\"/tmp",
+    "'/tmp",
+    "/dev/shm",
+];
 /// A source with one of these texts runs under [`OWN_PIPES`].
 const STREAM_PATHS: [&str; 3] = ["/dev/std", "/dev/fd/", "/proc/self/fd/"];
 const OUTPUT_PATHS: [&str; 2] = ["/dev/stdout", "/fd/1"];
@@ -47,8 +59,6 @@ pub struct Recipe {
     pub text: Option<String>,
     /// The texts of the submission's further files, by their paths.
     pub further_files: BTreeMap<String, String>,
-    /// Begins the compiler's message, also in a language without a compiler. May be empty.
-    pub note: String,
     /// Empty if the language has no compiler.
     pub compile: Vec<String>,
     /// Further arguments of `compile`, which warn a submitter of likely mistakes.
@@ -63,6 +73,7 @@ pub struct Recipe {
     /// The language's own files for `run`, with their names.
     pub run_files: Vec<(String, Content)>,
     pub may_use_signals: bool,
+    pub may_use_shared_folders: bool,
     /// `NAME=value`, for both commands.
     pub environment: Vec<String>,
     /// A command that reports a syntax error in [`SOURCE`] without running it. May be empty.
@@ -84,16 +95,15 @@ impl Recipe {
     /// The name of [`Recipe::testlib`] beside the source.
     pub const TESTLIB: &str = "testlib.h";
 
-    /// The recipe of the same program, once its files have been downloaded and the sandbox's toolchain is known.
+    /// The recipe of the same program, once its files have been downloaded.
     pub fn for_source(
         &self,
         program: &Program,
-        toolchain: &Arc<Language>,
         text: &str,
         included_text: &str,
         named_files: &NamedFiles,
     ) -> Result<Recipe, String> {
-        let request = Request::of(program, toolchain, text, self.testlib.as_ref());
+        let request = Request::of(program, &self.language, text, self.testlib.as_ref());
         Request { included_text, named_files: Some(named_files), ..request }.recipe()
     }
 
@@ -101,9 +111,9 @@ impl Recipe {
         for_compiler(&self.compile, &self.environment)
     }
 
-    /// Whether the file is the submitter's.
-    pub fn is_own(&self, path: &str) -> bool {
-        self.source == path || self.further_files.contains_key(path)
+    /// The paths of the submitter's files in the working folder.
+    pub fn own_files(&self) -> Vec<String> {
+        self.further_files.keys().chain([&self.source]).cloned().collect()
     }
 
     /// The command that checks the syntax of a script, if the language has one.
@@ -212,7 +222,6 @@ impl<'a> Request<'a> {
             // With further files, the start may be another file than the job's source.
             text: without_mark.or(self.layout.map(|_| self.text)).map(str::to_owned),
             further_files: self.further_files().map(|(path, text)| (path.to_owned(), text.to_owned())).collect(),
-            note: self.layout.map(|layout| layout.note.clone()).unwrap_or_default(),
             retries: self.retries()?,
             compile,
             warnings: table.warnings.clone(),
@@ -221,6 +230,7 @@ impl<'a> Request<'a> {
                 || names_compile_time(self.text)
                 || self.further_files().any(|(_, text)| names_compile_time(text)),
             may_use_signals: true,
+            may_use_shared_folders: SHARED_FOLDER_USES.iter().any(|text| self.mentions(text)),
             run,
             run_name,
             environment,
@@ -313,6 +323,7 @@ impl<'a> Request<'a> {
             found.extend(self.named_paths(source).hints(self.working_folder()));
         }
         found.extend(self.language.toolchain_hint(self.text));
+        found.extend(self.layout.and_then(|layout| Hint::of_left_out(layout.left_out.clone())));
         found
     }
 

@@ -7,11 +7,10 @@ use judge_relay_judging::problem::further_files::is_source;
 use judge_relay_judging::tokenizer::imports::c_includes;
 use regex_lite::Regex;
 
+use super::Hint;
 use super::adaptation::{Adaptation, Sources};
 use super::layout::{self, Layout};
 use super::recipe::{ONLINE_JUDGE, Request};
-
-const WITHOUT_MACRO: &str = "Note: the source compiles only without ONLINE_JUDGE, so that was left undefined.\n";
 
 /// The usual use of the macro: statements that open the author's own files. More statements cure no compile error.
 static OPENS_OWN_FILES: LazyLock<Option<Regex>> =
@@ -27,23 +26,23 @@ pub struct Retry {
     pub text: Option<String>,
     /// Adds these further files, or replaces their texts.
     pub files: BTreeMap<String, String>,
-    /// Begins the compiler's message. May be empty.
-    pub note: String,
+    /// They tell the author what this try changes.
+    pub hints: Vec<Hint>,
     /// If set, the try is skipped unless the message of an earlier one has this sign.
     pub only_after: Option<Sign>,
 }
 
 impl Retry {
-    pub fn new(compile: Vec<String>, note: &str) -> Retry {
-        Retry { compile, text: None, files: BTreeMap::new(), note: note.to_owned(), only_after: None }
+    pub fn new(compile: Vec<String>) -> Retry {
+        Retry { compile, text: None, files: BTreeMap::new(), hints: Vec::new(), only_after: None }
     }
 
-    fn adapted(&self, Adaptation { text, files, note }: &Adaptation) -> Retry {
+    fn adapted(&self, Adaptation { text, files, hints }: &Adaptation) -> Retry {
         Retry {
             compile: self.compile.clone(),
             text: Some(text.clone()),
             files: self.files.clone().into_iter().chain(files.clone()).collect(),
-            note: format!("{note}{}", self.note),
+            hints: hints.iter().chain(&self.hints).cloned().collect(),
             only_after: self.only_after,
         }
     }
@@ -74,7 +73,7 @@ impl Request<'_> {
     }
 
     fn tries_with(&self, compile: Vec<String>) -> Result<Vec<Retry>, String> {
-        Ok(self.with_adaptation(self.specifics().retries(self, vec![Retry::new(compile, "")])?))
+        Ok(self.with_adaptation(self.specifics().retries(self, vec![Retry::new(compile)])?))
     }
 
     /// The compile command with another value of an option, if the request leaves that option at `usual`.
@@ -94,13 +93,13 @@ impl Request<'_> {
         let usual = self.placeholders(self.table())?.fill_all(template);
         // The long form has the older standards.
         let mut older = self.placeholders(&self.language.tables.long_form)?;
-        let mut general = vec![Retry::new(usual.clone(), ""), Retry::new(older.fill_all(template), "")];
+        let mut general = vec![Retry::new(usual.clone()), Retry::new(older.fill_all(template))];
         let texts: Vec<&str> = self.further_files().map(|(_, text)| text).chain([self.text]).collect();
         if may_fail_by_macro(&texts.join("\n")) {
             older.values.remove("online_judge");
-            general.push(Retry::new(older.fill_all(template), WITHOUT_MACRO));
+            general.push(Retry { hints: vec![Hint::MacroUndefined], ..Retry::new(older.fill_all(template)) });
         }
-        let first = Retry::new(self.specifics().first_try(self, usual), "");
+        let first = Retry::new(self.specifics().first_try(self, usual));
         Ok([first].into_iter().chain(self.specifics().retries(self, general)?).collect())
     }
 

@@ -13,58 +13,92 @@ use super::prompts::Prompts;
 const BUILT_IN: &str = include_str!("built_in.toml");
 /// The key of the table with the changes for uploaded problems.
 const CONTEST: &str = "contest";
-/// The key of the built-in table with the changes for a better toolchain. An operator can set it to `false`.
-const PREFERRED: &str = "preferred_toolchain";
+/// The keys that define a language from scratch.
+const REQUIRED: [&str; 3] = ["source", "run", "test"];
 const OPTION_BYTES_MAX: usize = 64;
 
+/// `docs/reference/language-keys.md` is generated from the comments on these fields.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Table {
+    /// Other names for the language.
     #[serde(default)]
     pub aliases: Vec<String>,
+    /// The language's file extensions.
     #[serde(default)]
     pub extensions: Vec<String>,
+    /// Multiplies the time limit of every uploaded problem that doesn't have its own factor, by 0.1 to 100.
+    #[serde(default = "one")]
+    pub time_factor: f64,
+    /// Paths outside `/usr` that the local sandbox makes available. They're read-only and visible to all languages, and
+    /// they must not overlap the judger's data. For go-judge, edit `mount.yaml` instead.
     #[serde(default)]
     pub paths: Vec<PathBuf>,
+    /// Required. The name of the source file.
     pub source: String,
+    /// The command that compiles a program. It must write a single file, `{program}`.
     #[serde(default)]
     pub compile: Vec<String>,
+    /// The warning flags to use when compiling submissions.
     #[serde(default)]
     pub warnings: Vec<String>,
+    /// Required. The command that runs a program.
     pub run: Vec<String>,
-    /// By name, the text of each further file that `run` needs.
+    /// Read-only files that `run` needs, keyed by file name.
     #[serde(default)]
     pub run_files: BTreeMap<String, String>,
-    /// What `run` needs at the end of the compiled program's name.
+    /// A suffix for the name of `{program}`.
     #[serde(default)]
     pub program_suffix: String,
+    /// A list of environment variables in the form `NAME=value`.
     #[serde(default)]
     pub environment: Vec<String>,
+    /// A command that fails if a script has a syntax error.
     #[serde(default)]
     pub syntax_check: Vec<String>,
+    /// A regular expression that captures the file path in a stack trace. If a script appears in a stack trace, the
+    /// judger skips its `syntax_check`.
     pub stack_frame: Option<String>,
+    /// A list of environment variables that turn off output buffering in runs with custom input.
     #[serde(default)]
     pub unbuffered: Vec<String>,
+    /// The default values of a submission's options. Commands refer to an option as `{name}`. Write an on/off switch as
+    /// `{ on = "-O2", off = "-O0" }`.
     #[serde(default)]
     pub options: BTreeMap<String, OptionDefault>,
+    /// The memory that a program gets on top of the limit.
     #[serde(default)]
     pub extra_memory_mib: u16,
+    /// Whether programs can ask for `testlib.h`.
     #[serde(default)]
     pub testlib: bool,
+    /// Whether checkers can be written in this language.
     #[serde(default = "yes")]
     pub can_check: bool,
+    /// A command whose first line of output is the language's version.
     #[serde(default)]
     pub version: Vec<String>,
+    /// A command whose first line of output is shown as a warning in the status.
     #[serde(default)]
     pub setup_check: Vec<String>,
+    /// Regular expressions that match the error output of a program that ran out of memory.
     #[serde(default)]
     pub out_of_memory: Vec<String>,
+    /// Regular expressions that match the error output of a checker that couldn't start.
     #[serde(default)]
     pub cannot_start: Vec<String>,
+    /// Regular expressions that match the error output of a checker that didn't catch an exception.
+    #[serde(default)]
+    pub uncaught_exception: Vec<String>,
+    /// `hint.text` is a note to show when a program fails, and `hint.if_source` is a regular expression that the source
+    /// must match for the note to appear.
     #[serde(default)]
     pub hint: Hint,
+    /// The patterns behind the hint about prompts. `prompts.prints` lists statements that only print a literal, such as
+    /// `puts(TEXT)`. `prompts.reads` lists the words that show that the next statement reads input.
     #[serde(default)]
     pub prompts: Prompts,
+    /// Required. A program that prints `ok`, which the judger uses as a self-test.
     pub test: String,
 }
 
@@ -75,6 +109,10 @@ pub struct Hint {
     pub text: String,
     /// A regular expression. The empty one matches every source.
     pub if_source: String,
+}
+
+fn one() -> f64 {
+    1.0
 }
 
 fn yes() -> bool {
@@ -119,19 +157,33 @@ pub struct Tables {
     pub long_form: Table,
     pub contest: Table,
     pub is_in_operators_file: bool,
-    pub preferred: Option<Box<Tables>>,
 }
 
 /// All languages by name. `changes` is the text of the operator's file.
 pub fn read(changes: &str) -> anyhow::Result<BTreeMap<String, Tables>> {
     let mut built_in: Map<String, Value> = toml::from_str(BUILT_IN)?;
     let changes: Map<String, Value> = toml::from_str(changes)?;
+    check_names(&built_in, &changes)?;
     give_way(&mut built_in, &changes);
     let read_one = |name: &String| {
-        let tables = with_preferred(built_in.get(name).cloned(), changes.get(name).cloned());
+        let tables = combine(built_in.get(name), changes.get(name));
         Ok((name.clone(), tables.with_context(|| format!("language {name}"))?))
     };
     built_in.keys().chain(changes.keys()).map(read_one).collect()
+}
+
+/// Rejects a table that only changes a language, unless that's a built-in one.
+fn check_names(built_in: &Map<String, Value>, changes: &Map<String, Value>) -> anyhow::Result<()> {
+    for (name, table) in changes {
+        if !built_in.contains_key(name) && REQUIRED.iter().all(|key| table.get(key).is_none()) {
+            let names: Vec<&str> = built_in.keys().map(String::as_str).collect();
+            bail!(
+                "language {name} is unknown; use one of {}, or define it with source, run and test",
+                names.join(", ")
+            );
+        }
+    }
+    Ok(())
 }
 
 /// Removes the optional languages, and those of their aliases, whose names the operator has given to other languages.
@@ -139,7 +191,7 @@ pub fn read(changes: &str) -> anyhow::Result<BTreeMap<String, Tables>> {
 fn give_way(built_in: &mut Map<String, Value>, changes: &Map<String, Value>) {
     let mut taken = Vec::new();
     for (name, table) in changes {
-        if ["source", "run", "test"].iter().all(|key| table.get(key).is_some()) {
+        if REQUIRED.iter().all(|key| table.get(key).is_some()) {
             taken.push(name.as_str());
         }
         taken.extend(table["aliases"].as_array().into_iter().flatten().filter_map(Value::as_str));
@@ -153,27 +205,6 @@ fn give_way(built_in: &mut Map<String, Value>, changes: &Map<String, Value>) {
             aliases.retain(|alias| !alias.as_str().is_some_and(is_taken));
         }
     }
-}
-
-/// The tables of a language, with those of its preferred toolchain. An operator's own commands rule that out.
-fn with_preferred(mut built_in: Option<Value>, mut changes: Option<Value>) -> anyhow::Result<Tables> {
-    let preferred = built_in.as_mut().and_then(|table| take(table, PREFERRED));
-    let is_wanted = match changes.as_mut().and_then(|table| take(table, PREFERRED)) {
-        None => true,
-        Some(Value::Bool(is_wanted)) => is_wanted,
-        Some(_) => bail!("{PREFERRED} must be true or false"),
-    };
-    let has_command = |table: &Value| table.get("compile").or(table.get("run")).is_some();
-    let has_own_command = changes.as_ref().is_some_and(|table| has_command(table) || has_command(&table[CONTEST]));
-    let mut tables = combine(built_in.as_ref(), changes.as_ref())?;
-    if is_wanted
-        && !has_own_command
-        && let Some((mut base, preferred)) = built_in.zip(preferred)
-    {
-        merge(&mut base, preferred);
-        tables.preferred = Some(Box::new(combine(Some(&base), changes.as_ref())?));
-    }
-    Ok(tables)
 }
 
 /// Whatever the operator sets wins over the built-in keys, also over those for uploaded problems.
@@ -210,7 +241,6 @@ fn combine(built_in: Option<&Value>, changes: Option<&Value>) -> anyhow::Result<
         long_form: layered(&[&base, &changed])?,
         contest: layered(&[&base, &base_contest, &changed, &changed_contest]).context(CONTEST)?,
         is_in_operators_file: changes.is_some(),
-        preferred: None,
     })
 }
 

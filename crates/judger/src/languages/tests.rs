@@ -46,11 +46,9 @@ fn a_missing_toolchain_reports_no_version() {
         symlink(path, folder.path().join(name)).unwrap();
     }
     for language in Languages::new("", None).unwrap().all() {
-        for toolchain in language.preferred.iter().chain([language]) {
-            let Some((program, arguments)) = toolchain.version.split_first() else { continue };
-            let output = children::output(Command::new(program).args(arguments).env("PATH", folder.path()));
-            assert!(!output.is_ok_and(|output| output.status.success()), "{:?}", toolchain.version);
-        }
+        let Some((program, arguments)) = language.version.split_first() else { continue };
+        let output = children::output(Command::new(program).args(arguments).env("PATH", folder.path()));
+        assert!(!output.is_ok_and(|output| output.status.success()), "{:?}", language.version);
     }
 }
 
@@ -109,7 +107,12 @@ fn any_text_gives_plain_names() {
 fn any_text_keeps_its_lines() {
     for source in random_texts("package a|main(|\n|R|1|é|{|;|)|}|(|\"|'|\\|/|*") {
         for adapted in without_main(&source).into_iter().chain(in_package_of("b.Main", &source, &source)) {
-            assert_eq!(adapted.text.matches('\n').count(), source.matches('\n').count(), "{}{source}", adapted.note);
+            assert_eq!(
+                adapted.text.matches('\n').count(),
+                source.matches('\n').count(),
+                "{:?}: {source}",
+                adapted.hints
+            );
         }
     }
 }

@@ -64,6 +64,11 @@ pub trait Sandbox: Send + Sync {
         true
     }
 
+    /// Whether programs can't use `/tmp` and `/dev/shm`.
+    fn refuses_shared_folders(&self) -> bool {
+        false
+    }
+
     /// Whether [`Pipes::Direct`] makes a dialogue much faster.
     fn prefers_direct_pipes(&self) -> bool {
         false
@@ -246,7 +251,7 @@ pub enum Descriptor<'a> {
     Read(&'a File),
     /// Becomes [`Outcome::output`].
     Output,
-    /// For descriptor 2: this many bytes go to [`Outcome::error_output`]. After a crash, they are the last ones.
+    /// For descriptor 2: up to this many bytes go to [`Outcome::error_output`]. After a crash, they have both ends.
     ErrorOutput(usize),
     /// At least this many bytes of it go to [`Outcome::messages`].
     Message(usize),

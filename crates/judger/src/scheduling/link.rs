@@ -1,7 +1,10 @@
 //! Keeps jobs from filling the slots only to wait for the judger's network link.
 //!
 //! Each direction has a *window*: so many copies of test data may be under way, and so many jobs with large outputs may
-//! hold a slot. Further jobs that need the link wait without a slot, and the others pass them.
+//! hold a slot. Further jobs that need the link wait without a slot, and the others pass them. Even when the
+//! window for copies is full, a job can go to a sandbox that already has its data.
+//!
+//! Outputs don't count if a checker or interactor reads them, and neither do files that a request lists individually.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

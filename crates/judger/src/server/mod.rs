@@ -16,7 +16,7 @@ use actix_web::{App, HttpRequest, HttpResponse, HttpServer, ResponseError, web};
 use anonymous::AnonymousConnections;
 use farewell::Farewell;
 use guard::Guard;
-use judge_relay_judging::job::{self, FEATURES_HEADER, Features, JOB_BYTES_MAX, Job, Origin};
+use judge_relay_judging::job::{self, JOB_BYTES_MAX, Job, Origin};
 use judge_relay_protocol::controller::refusal::{REFUSAL_HEADER, RefusalCode};
 use judge_relay_protocol::flow::deferral::{MISSING_HEADER, Missing};
 use judge_relay_protocol::heng::json::{Violation, stringify};
@@ -118,7 +118,6 @@ impl Api {
             start_id: self.start_id.clone(),
             uptime_ms: self.started.elapsed().as_millis() as u64,
             undelivered: undelivered.jobs.len(),
-            features: Features::all(),
             ..status
         })
     }
@@ -173,9 +172,7 @@ impl Api {
 
 pub fn listen(listener: TcpListener, api: web::Data<Api>) -> std::io::Result<Server> {
     let app = move || {
-        let headers = DefaultHeaders::new()
-            .add((START_ID_HEADER, api.start_id.clone()))
-            .add((FEATURES_HEADER, Features::all().to_header()));
+        let headers = DefaultHeaders::new().add((START_ID_HEADER, api.start_id.clone()));
         let jobs = format!("{PREFIX}{}", job::ROUTE);
         App::new()
             .app_data(api.clone())

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use crate::cases::run_cases;
 use crate::harness::{NO_ISOLATION, Rig, Sandbox, kinds_of, with};
+use crate::skips::has_command;
 use crate::typed::{job, jury, three};
 
 const LANGUAGES: &str = "plaintext,shell";
@@ -23,6 +24,71 @@ fn local() {
 #[test]
 fn go_judge() {
     run_cases(&Rig::new(Sandbox::GoJudge, LANGUAGES, &[]), &[&checkers, &interactors]);
+}
+
+#[test]
+fn only_an_uploaded_checker_fails_by_an_exception_or_silence() {
+    let rig = Rig::new(Sandbox::Local, "plaintext,python", &NO_ISOLATION);
+    let caught =
+        "import traceback\ndef main():\n  try: int('')\n  except ValueError: traceback.print_exc(); exit(1)\nmain()";
+    let in_thread = "import threading\nthreading.Thread(target=int, args=['']).start()";
+    for (convention, source, uploaded, long_form) in [
+        ("heng", "int('')", FAULT, "WrongAnswer"),
+        ("testlib", "print('reading', end='', file=__import__('sys').stderr); assert False", FAULT, "WrongAnswer"),
+        ("testlib", "input(); input()", FAULT, "WrongAnswer"),
+        ("testlib", in_thread, FAULT, "Accepted"),
+        ("testlib", caught, "WrongAnswer", "WrongAnswer"),
+        ("heng", "exit('expected 4')", "WrongAnswer", "WrongAnswer"),
+        ("heng", "pass", FAULT, "WrongAnswer"),
+        ("heng", "print('no')", "WrongAnswer", "WrongAnswer"),
+        ("testlib", "pass", "Accepted", "Accepted"),
+    ] {
+        let job = checked_in("python", convention, source);
+        rig.expect(&job, uploaded);
+        rig.expect(&with(job, "/check/checker/program/defaults", "heng"), long_form);
+    }
+}
+
+#[test]
+fn an_interactors_exception_is_its_fault_unless_the_program_left_first() {
+    let rig = Rig::new(Sandbox::Local, "python,shell", &NO_ISOLATION);
+    for (interactor, program, kind) in [
+        ("math.sqrt(int(input()))", "echo 4", FAULT),
+        ("input(); math.sqrt(4)", "echo 4", FAULT),
+        ("input()", "", "WrongAnswer"),
+        ("int(open(0).read())", "exit 1", "RuntimeError"),
+    ] {
+        let talks = with(three(program), "/check", "none");
+        rig.expect(&with(talks, "/interactor", jury("testlib", "python", interactor)), kind);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn exceptions_are_recognized_in_each_language() {
+    let java = |body| format!("class Main {{ public static void main(String[] words) {{ {body}; }} }}");
+    let go = |body| format!("package main\nimport \"os\"\nfunc main() {{ {body} }}");
+    let caught = "try { words[9] = null; } catch (Exception error) { error.printStackTrace(); } System.exit(1)";
+    for (language, command, throws, rejects) in [
+        ("csharp", "dotnet", "int.Parse(\"\");".to_owned(), "return 1;".to_owned()),
+        ("go", "go", go("os.Exit(len(os.Args[9]))"), go("os.Exit(1)")),
+        ("java", "java", java("words[9] = null"), java(caught)),
+        ("javascript", "node", "null.x".to_owned(), "console.error(Error()); process.exit(1)".to_owned()),
+        ("pypy", "pypy3", "int('')".to_owned(), "exit('no')".to_owned()),
+        ("ruby", "ruby", "Integer('')".to_owned(), "abort 'no'".to_owned()),
+    ] {
+        if has_command(command) {
+            let rig = Rig::new(Sandbox::Local, &format!("plaintext,{language}"), &[]);
+            for (source, kind) in [(throws, FAULT), (rejects, "WrongAnswer")] {
+                let job = checked_in(language, "testlib", &source);
+                rig.expect(&with(job, "/check/checker/program/limits/memory_bytes", 512 << 20), kind);
+            }
+        }
+    }
+}
+
+fn checked_in(language: &str, convention: &str, source: &str) -> Value {
+    with(job("plaintext", "3", &[("", "3")]), "/check", json!({"checker": jury(convention, language, source)}))
 }
 
 #[track_caller]

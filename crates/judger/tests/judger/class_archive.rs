@@ -56,3 +56,31 @@ fn a_damaged_one_is_no_compile_error() {
     until(compilations, |count| *count == 2);
     assert_eq!(sandbox.server.runs_of("ArchiveClassesAtExit"), 1);
 }
+
+#[test]
+fn an_ordinary_compile_error_needs_no_self_test() {
+    if !has_command("javac") {
+        return;
+    }
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "java", &[]).ready();
+    for (source, compilations) in [(MAIN.replace("(3);", "(3)"), 1), (format!("import no.such.Thing; {MAIN}"), 2)] {
+        let before = sandbox.server.runs_of("judge-relay-classes");
+        rig.expect(&java(&source), "CompileError");
+        assert_eq!(sandbox.server.runs_of("judge-relay-classes") - before, compilations, "{source}");
+    }
+}
+
+/// The operator's `test` may need a library, and javac blames the source if that has disappeared.
+#[test]
+fn a_customized_java_is_tested_after_every_compile_error() {
+    if !has_command("javac") {
+        return;
+    }
+    let languages = languages_file(&format!("java.test = '{}'", MAIN.replace('3', "\"ok\"")));
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "java", &["--languages", languages.to_str().unwrap()]).ready();
+    let before = sandbox.server.runs_of("judge-relay-classes");
+    rig.expect(&java(&MAIN.replace("System.out", "StdOut")), "CompileError");
+    assert_eq!(sandbox.server.runs_of("judge-relay-classes") - before, 2);
+}

@@ -122,9 +122,6 @@ pub fn check_local(rig: &Rig, languages: &str) {
     if status.warnings.iter().any(|warning| warning.contains("ulimit -Hs")) {
         status.protections.push("low-stack".to_owned());
     }
-    if status.warnings.iter().any(|warning| warning.contains("uses Mono")) {
-        status.protections.push("mono".to_owned());
-    }
     check(rig, languages, &status.protections);
 }
 

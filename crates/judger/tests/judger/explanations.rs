@@ -48,7 +48,7 @@ fn only_failures(rig: &Rig) {
     let job = with(with(job, "/cases/3/is_sample", true), "/cases/3/is_public", true);
     let all = explained(rig, &job, "Accepted WrongAnswer WrongAnswer WrongAnswer");
     assert_eq!(all.iter().map(|one| (one.case, one.public)).collect::<Vec<_>>(), [(2, false), (3, false), (4, true)]);
-    // An older service would not hide them.
+    // Another sender of heng's requests wouldn't hide them.
     assert_eq!(explained(rig, &sum(program("plaintext", "4")), "WrongAnswer"), []);
 }
 
@@ -111,6 +111,13 @@ fn crashes(rig: &Rig) {
     assert_eq!(explanation.error_output.text.len(), EXCERPT_BYTES);
     assert_eq!(explanation.exit_code, Some(1));
     assert_eq!(explanation.output.unwrap().text, "3\n");
+
+    // The larger output is more than either sandbox collects.
+    for frames in [1024, 4096] {
+        let overflows = format!(r"sys.exit('Overflow\n' + ('at a frame' * 20 + '\n') * {frames} + 'at main')");
+        let text = explained(rig, &obeying(&[(&overflows, "")]), "RuntimeError").remove(0).error_output.text;
+        assert!(text.starts_with("Overflow\n") && text.ends_with("at main\n"), "{text}");
+    }
 
     let explanation = explained(rig, &obeying(&[("os.abort()", "")]), "RuntimeError").remove(0);
     assert_eq!(explanation.signal.as_deref(), Some("SIGABRT"));

@@ -1,6 +1,6 @@
 //! Submissions of several files.
 
-use judge_relay_judging::job::notes;
+use judge_relay_judging::job::hints::{HintCode, ReportedHint};
 use judge_relay_judging::problem::further_files::FOLDERS_MAX;
 use judge_relay_judging::problem::included::FILES_MAX;
 use serde_json::{Value, json};
@@ -72,8 +72,10 @@ fn expect_compiler(rig: &Rig, job: &Value, kind: &str, part: &str) {
 #[track_caller]
 fn expect_for_teacher(rig: &Rig, job: &Value, kind: &str, part: &str) {
     let result = rig.expect(job, kind);
-    let notes = notes::for_teacher(result["extra"]["user"]["compileMessage"].as_str().unwrap_or_default());
-    assert!(notes.concat().contains(part), "{result}");
+    let hints = ReportedHint::all_in(&rig.finish(rig.last_job()));
+    let doubt = hints.iter().find(|hint| hint.code.is_doubt() && hint.text.contains(part)).expect("it has the doubt");
+    assert_ne!(doubt.code, HintCode::StoredDoubt);
+    assert!(result["extra"]["user"]["compileMessage"].as_str().unwrap().contains(&doubt.line()), "{result}");
 }
 
 fn names_stay_text(rig: &Rig) {

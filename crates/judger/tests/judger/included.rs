@@ -25,6 +25,7 @@ fn check(sandbox: Sandbox) {
         &[
             &a_script_with_a_driver,
             &a_function_in_c,
+            &a_driver_in_a_header,
             &a_broken_driver,
             &a_leftover_main,
             &stale_encodings,
@@ -72,7 +73,7 @@ fn a_script_with_a_driver(rig: &Rig) {
     let finish = rig.finish(rig.submit(&with(job.clone(), SOURCE, "def triple(n):\n    return n / 0")));
     let traceback = finish["explanations"][0]["error_output"]["text"].as_str().unwrap();
     assert!(traceback.contains("solution.py\", line 2"), "{traceback}");
-    assert_eq!(finish["result"]["extra"], Value::Null);
+    assert_eq!((&finish["result"]["extra"], &finish["own_files"]), (&Value::Null, &json!(["solution.py"])));
     let broken = rig.expect(&with(job.clone(), SOURCE, "def triple(n)"), "RuntimeError RuntimeError");
     assert!(broken["extra"]["user"]["compileMessage"].as_str().unwrap().contains("SyntaxError"), "{broken}");
     let catching = [("main.py", "try: import solution\nexcept Exception: print('failed')")];
@@ -95,6 +96,15 @@ fn a_function_in_c(rig: &Rig) {
     assert!(result["extra"]["user"]["compileMessage"].as_str().unwrap().contains("solution.c:2:"), "{result}");
     let pasting = with(with_header("#include \"solution.c\""), "/program/included/includes_submission", true);
     rig.expect(&pasting, "Accepted Accepted");
+}
+
+/// The service needs `own_files` to hide the header's lines from a run.
+fn a_driver_in_a_header(rig: &Rig) {
+    let files = [("tests.h", "int main(void) { return unknown; }")];
+    let job = exercise("c", "solution.c", "#include \"tests.h\"", &files);
+    let job = with(with(job, "/program/included/compiled", json!([])), "/program/included/driver", Value::Null);
+    let finish = rig.finish(rig.submit(&job));
+    assert_eq!(finish["own_files"], json!(["solution.c"]), "{finish}");
 }
 
 fn a_broken_driver(rig: &Rig) {

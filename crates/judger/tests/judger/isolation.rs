@@ -36,6 +36,7 @@ fn each_contains_programs() {
         &[
             &a_validator_writes_its_message,
             &a_checker_without_tmp_rejects_nobody,
+            &a_program_without_tmp_is_not_blamed,
             &core_dumps_are_empty,
             &listed_protections_are_in_place,
             &mapped_input_is_not_memory,
@@ -63,6 +64,21 @@ fn a_checker_without_tmp_rejects_nobody(judgers: &Judgers) {
     let checker = jury("testlib", "python", "open('/tmp/judge-relay-notes', 'w')");
     for rig in judgers.with(&[Isolation::Landlock]) {
         rig.expect(&with(three("echo 3"), "/check", json!({"checker": checker})), "SystemRuntimeError");
+    }
+}
+
+fn a_program_without_tmp_is_not_blamed(judgers: &Judgers) {
+    let c = "#include <stdio.h>\nint main(void) { FILE *file = tmpfile(); fputc(3, file); puts(\"3\"); }";
+    let python = "import multiprocessing\nwith multiprocessing.Lock(): print(3)";
+    for (isolation, kind) in [(Isolation::Bubblewrap, "Accepted"), (Isolation::Landlock, "SystemUnsupported")] {
+        for rig in judgers.with(&[isolation]) {
+            for (language, source) in [("c", c), ("python", python)] {
+                let result = rig.expect(&job(language, source, &[("", "3")]), kind);
+                assert_eq!(result.to_string().contains("Landlock"), kind != "Accepted", "{result}");
+            }
+            rig.expect(&job("python", "import multiprocessing\n1 / 0", &[("", "3")]), "RuntimeError");
+            rig.expect(&job("c", "int main(void) { return 1; }", &[("", "3")]), "RuntimeError");
+        }
     }
 }
 

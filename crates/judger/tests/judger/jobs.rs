@@ -1,6 +1,6 @@
 //! The judger's own job format: its route, scores and the files that a program may write.
 
-use judge_relay_judging::job::{FEATURES_HEADER, Features, SOURCE_BYTES_MAX};
+use judge_relay_judging::job::SOURCE_BYTES_MAX;
 use serde_json::{Value, json};
 
 use crate::cases::run_cases;
@@ -40,7 +40,6 @@ fn a_job_is_judged_once() {
 
     let answer = rig.post_job(&large, 1);
     assert_eq!(answer.word(), "201");
-    assert_eq!(answer.header(FEATURES_HEADER).map(Features::from_header), Some(Features::all()));
     rig.expect(&large, "Accepted");
     assert_eq!(rig.web.requests("/job/1/finish").len(), 1);
 }

@@ -129,6 +129,10 @@ fn faults_of_the_manager(rig: &Rig) {
         assert_eq!(finish["result"]["cases"][0]["kind"], FAULT, "{input}: {finish}");
         assert_eq!(finish["checker_failure"]["program"], "manager", "{input}: {finish}");
     }
+    // A manager that has read to the end looks as if it had waited for a reply, but a crash is its own fault.
+    rig.expect(&managed(1, ADDS_ONE, "cat <&9; kill -ABRT $$"), FAULT);
+    expect(rig, &managed(1, ADDS_ONE, "cat <&9; exit 141"), "WrongAnswer", "the manager was waiting");
+    rig.expect(&managed(1, "read value; echo 1; exit 1", "cat <&9; kill -ABRT $$"), "RuntimeError");
     // The process fails only because the manager has left it.
     rig.expect(&managed(1, &format!("{ADDS_ONE}; read more || exit 1"), "exit 1"), FAULT);
     let waits = format!("{ADDS_ONE}; read more");

@@ -194,6 +194,8 @@ fn a_wrong_configuration_names_its_flag() {
         (&["--sandbox", "local"], "[c]\ncompile = ['cc']", "must write its result to {program}"),
         (&["--sandbox", "local"], "[c]\naliases = ['PY']", "in common"),
         (&["--sandbox", "local"], "[lua]\nsource = 'a.lua'\nrun = ['a']", "missing field `test`"),
+        (&["--sandbox", "local"], "[pyhton]\ntime_factor = 3", "language pyhton is unknown"),
+        (&["--sandbox", "local"], "[python]\ntime_factor = 0", "time_factor must be from 0.1 to 100"),
     ] {
         std::fs::write(path, toml).unwrap();
         let error = Rig::start(&[flags, &["--languages", path, "--only-languages", "plaintext"]].concat(), TOKEN)

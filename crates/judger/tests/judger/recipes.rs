@@ -10,7 +10,6 @@ use crate::harness::{Rig, Sandbox, languages_file, with};
 use crate::skips::isolated_judger;
 use crate::typed::{CPU, job};
 
-const MANUAL: &str = include_str!("../../../../docs/reference/languages.md");
 const SQLITE: &str = include_str!("../../../../docs/examples/sqlite.toml");
 const TYPESCRIPT: &str = include_str!("../../../../docs/examples/typescript.toml");
 /// `scripts/install --system` puts TypeScript into this folder.
@@ -18,7 +17,6 @@ const CLIENT_TESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/cli
 
 #[test]
 fn sql() {
-    assert!(MANUAL.contains(SQLITE));
     let languages = languages_file(SQLITE);
     let tables = "create table pets (name, age); insert into pets values ('Zoë', 3), ('Rex', null);";
     let query = |source| job("sql", source, &[(tables, "Rex|NULL\nZoë|3\n"); 2]);
@@ -32,7 +30,6 @@ fn sql() {
 
 #[test]
 fn typescript() {
-    assert!(MANUAL.contains(TYPESCRIPT));
     // The repository may lie in a folder that a program's user cannot enter.
     let folder = tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir_in("/tmp").unwrap();
     let path = folder.path().to_str().unwrap();

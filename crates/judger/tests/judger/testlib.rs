@@ -69,7 +69,8 @@ fn a_jury_that_cannot_start(rig: &Rig) {
         rig.expect_message(&checked(three("echo 3"), broken.clone()), "SystemRuntimeError", "cannot start");
         rig.expect_message(&interactive(three(ECHO), broken), "SystemRuntimeError", "cannot start");
     }
-    rig.expect(&checked(three("echo 'ImportError: x'"), jury("heng", "python", "int(input())")), "WrongAnswer");
+    let quotes_output = checked(three("echo 'ImportError: x'"), jury("heng", "python", "int(input())"));
+    rig.expect_message(&quotes_output, "SystemRuntimeError", "uncaught exception");
 }
 
 fn an_interactors_time_is_its_own(rig: &Rig) {

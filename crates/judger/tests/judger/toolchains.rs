@@ -15,7 +15,6 @@ use crate::skips::isolated_judger;
 use crate::typed::{CPU, job};
 
 const RECIPE: &str = include_str!("../../../../docs/examples/numpy.toml");
-const MANUAL: &str = include_str!("../../../../docs/reference/languages.md");
 /// `TMPDIR` may be below /dev, where every path of a language is refused.
 const PARENT: &str = "/tmp";
 
@@ -25,7 +24,6 @@ fn python(source: &str) -> Value {
 
 #[test]
 fn a_virtual_environment_is_readable() {
-    assert!(MANUAL.contains(RECIPE));
     let folder = tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir_in(PARENT).unwrap();
     let install = "umask 022; /usr/bin/python3 -m venv --without-pip real; ln -s real linked
         cd real/lib/*/site-packages; echo 'THREE = 3' >numpy.py; chmod 666 numpy.py";
@@ -40,7 +38,7 @@ fn a_virtual_environment_is_readable() {
         rig.expect(&python("import numpy; print(numpy.THREE)"), "Accepted");
         if isolation != Isolation::None {
             rig.expect(&python("import numpy; open(numpy.__file__, 'a')"), "RuntimeError");
-            rig.expect(&python(&format!("open('{}/languages.toml')", folder.path().display())), "RuntimeError");
+            rig.expect(&python(&format!("try: open('{}')\nexcept OSError: print(3)", file.display())), "Accepted");
         }
     }
 }

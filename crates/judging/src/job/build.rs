@@ -13,6 +13,7 @@ use crate::problem::stored::StoredRequest;
 use crate::problem::{
     self, AfterInteractor, COMPILE_MS, Definition, Details, FileHash, FurtherFiles, JURY_MS, Judging, MIB, case_files,
 };
+use crate::site_languages::SiteLanguages;
 
 const COMPILER_LIMITS: Limits = Limits { cpu_ms: COMPILE_MS as u64, memory_bytes: 2048 * MIB, output_bytes: 128 * MIB };
 /// A source of C++ needs about this long for its headers alone, however short it is.
@@ -34,11 +35,12 @@ pub fn build(
     definition: &Definition,
     details: &Details,
     submission: &StoredRequest,
+    site: &SiteLanguages,
     url: impl Fn(FileHash) -> String,
 ) -> Job {
     let file = |hash: FileHash| File::Uploaded { url: url(hash), sha256: hash.to_string() };
     let jury = |jury: &problem::JuryProgram, cpu_ms| jury_program(jury, file(jury.program.source), cpu_ms);
-    let time_ms = definition.time_ms(&submission.language);
+    let time_ms = site.time_ms(definition, &submission.language);
     let mut interactor = None;
     let mut manager = None;
     let check = match &definition.judging {
@@ -74,7 +76,7 @@ pub fn build(
             arguments,
         }
     };
-    let included = definition.included_for(&submission.language);
+    let included = site.included(definition, &submission.language);
     let program = Program {
         included: included.map(|included| Box::new(included.map(|_, hash| file(*hash)))),
         defines_eval: definition.defines_eval,

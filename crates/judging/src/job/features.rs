@@ -1,19 +1,12 @@
-//! What a judge can do beyond heng's request.
-
-use serde::{Deserialize, Serialize};
+//! What a problem may need that `judge-relay judger` supports and heng-controller doesn't.
 
 use crate::named_enum;
 use crate::problem::{Convention, Definition};
-
-/// The header in which each answer of the judger lists its features, separated by commas.
-pub const FEATURES_HEADER: &str = "x-judger-features";
 
 named_enum! {
     pub enum Feature {
         /// The comparison and the validators of ICPC packages.
         Icpc = "icpc",
-        /// Typed jobs, with lanes, progress, cancelling, explanations and runs.
-        Jobs = "jobs",
         /// The convention `testlib`, and a check of the file that an interactor writes.
         Testlib = "testlib",
         /// Input and output in named files.
@@ -28,10 +21,6 @@ named_enum! {
         Languages = "languages",
         /// The comparison, the checkers and the macro of CMS.
         Cms = "cms",
-        /// A submission has several files.
-        FurtherFiles = "further_files",
-        /// Included jars are on Java's class path.
-        Jars = "jars",
         /// The graders of a legacy ICPC package compute the score.
         Graders = "graders",
         /// Each case may have its own arguments for the comparison, checker or interactor.
@@ -44,11 +33,15 @@ named_enum! {
 }
 
 impl Feature {
+    /// A feature that keeps heng-controller from judging this problem.
+    pub fn needed_by(definition: &Definition) -> Option<Feature> {
+        Feature::ALL.into_iter().find(|feature| feature.is_needed_by(definition))
+    }
+
     /// What follows "the problem needs" in a message.
     pub fn description(self) -> &'static str {
         match self {
             Feature::Icpc => "the ICPC rules",
-            Feature::Jobs => "the judger's own job format",
             Feature::Testlib => "testlib's rules for checkers and interactors",
             Feature::NamedFiles => "named files for input and output",
             Feature::Scores => "scores",
@@ -56,8 +49,6 @@ impl Feature {
             Feature::IncludedFiles => "files beside the submission",
             Feature::Languages => "a choice of languages",
             Feature::Cms => "the rules of CMS",
-            Feature::FurtherFiles => "programs of several files",
-            Feature::Jars => "jars on the class path",
             Feature::Graders => "the graders of ICPC packages",
             Feature::CaseArguments => "arguments for single cases",
             Feature::Managers => "a manager",
@@ -69,7 +60,6 @@ impl Feature {
         let convention = definition.judging.convention();
         match self {
             Feature::Icpc => convention == Convention::Icpc,
-            Feature::Jobs | Feature::FurtherFiles => false,
             Feature::Testlib => convention == Convention::Testlib || definition.after_interactor.is_some(),
             Feature::NamedFiles => !definition.named_files.is_empty(),
             Feature::Scores => !definition.groups.is_empty(),
@@ -77,38 +67,10 @@ impl Feature {
             Feature::IncludedFiles => !definition.included.is_empty(),
             Feature::Languages => !definition.languages.is_empty(),
             Feature::Cms => convention == Convention::Cms || definition.defines_eval,
-            Feature::Jars => definition.included.values().any(|included| included.jars().next().is_some()),
             Feature::Graders => definition.folders.is_some(),
             Feature::CaseArguments => !definition.case_arguments.is_empty(),
             Feature::Managers => definition.judging.processes().is_some(),
             Feature::Passes => definition.passes.is_some(),
         }
-    }
-}
-
-/// The features of one judge. They are kept as texts, because a newer judger may name some that this version lacks.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Features(pub Vec<String>);
-
-impl Features {
-    pub fn all() -> Features {
-        Features(Feature::ALL.iter().map(Feature::to_string).collect())
-    }
-
-    pub fn from_header(value: &str) -> Features {
-        Features(value.split(',').map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned).collect())
-    }
-
-    pub fn to_header(&self) -> String {
-        self.0.join(",")
-    }
-
-    pub fn has(&self, feature: Feature) -> bool {
-        self.0.iter().any(|name| name == feature.as_str())
-    }
-
-    /// A feature that the problem needs and this judge lacks.
-    pub fn missing_for(&self, definition: &Definition) -> Option<Feature> {
-        Feature::ALL.into_iter().find(|feature| feature.is_needed_by(definition) && !self.has(*feature))
     }
 }

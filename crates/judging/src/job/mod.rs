@@ -1,11 +1,11 @@
 //! The job that the service gives to `judge-relay judger`. The judger converts heng's requests into the same type.
 //!
-//! Unknown fields are refused, so that an older judger never judges by a part of the rules. A new field therefore needs
-//! a [`Feature`], and must be left out of the JSON while it has its default.
+//! Unknown fields are refused, so that an older judger never judges by a part of the rules.
 
 mod build;
 mod features;
-pub mod notes;
+pub mod hints;
+pub mod quotes;
 pub mod result;
 pub mod run;
 
@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 pub use self::build::{COMPILE_MS_MAX, Envelope, build, submitted_program};
-pub use self::features::{FEATURES_HEADER, Feature, Features};
+pub use self::features::Feature;
 use crate::problem::graders::Folders;
 use crate::problem::scoring::Group;
 use crate::problem::stored::LanguageOptions;
@@ -67,7 +67,7 @@ pub struct Job {
 }
 
 impl Job {
-    /// What an explanation shows in place of this file of a case. It is a further file, which an older judger ignores.
+    /// What an explanation shows in place of this file of a case. It is a further file.
     pub fn shown_text(&self, name: &str) -> Option<&str> {
         match self.files.get(&format!("{SHOWN_PREFIX}{name}"))? {
             File::Text(text) => Some(text),
@@ -82,13 +82,12 @@ impl Job {
 pub struct Origin {
     /// Jobs share cached downloads only within one tenant. Empty if the sender has not named it.
     pub tenant: String,
-    /// Tells the users of a tenant apart, who take turns in a lane. A judger that does not know this field ignores it.
+    /// Tells the users of a tenant apart, who take turns in a lane.
     pub user: String,
     pub lane: String,
     /// The weight of the lane.
     pub weight: u32,
-    /// For a rejudge: how long ago it was requested. The judger takes no older program from its caches. A judger that
-    /// does not know this field ignores it.
+    /// For a rejudge: how long ago it was requested. The judger takes no older program from its caches.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rejudge_age_ms: Option<u64>,
 }

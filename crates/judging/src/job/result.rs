@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize, Serializer};
 use utoipa::ToSchema;
 
+use super::hints::ReportedHint;
 use crate::named_enum;
 use crate::problem::credit::Credit;
 use crate::problem::scoring::Score;
@@ -19,6 +20,8 @@ pub const DIFFERENCE_BYTES: usize = 200;
 pub const FAILURE_EXCERPT_BYTES: usize = 8 << 10;
 /// The most explanations of one job.
 pub const EXPLANATIONS_MAX: usize = 10;
+/// The line that stands for the middle of a long error output.
+pub const GAP: &str = "[…]\n";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -35,6 +38,8 @@ pub struct Update {
 #[derive(Clone, Default, Serialize)]
 pub struct Finish {
     pub result: JobResult,
+    /// The limit for each case. The service can't work it out later, because the site's time factors may have changed.
+    pub time_limit_ms: u64,
     /// They stand beside `result`, because clients get that, and these may show secret cases.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub explanations: Vec<Explanation>,
@@ -44,6 +49,13 @@ pub struct Finish {
     /// The first one of the job. It stands beside `result` for the same reason.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checker_failure: Option<CheckerFailure>,
+    /// They also begin the compiler's message.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub hints: Vec<ReportedHint>,
+    /// The paths that the submission's files had among the problem's included files. Only these may be
+    /// [quoted](super::quotes) to the submitter. Empty if the problem includes no sources or headers.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub own_files: Vec<String>,
 }
 
 #[derive(Clone, Default, Serialize)]
@@ -137,8 +149,11 @@ pub enum Kind {
     CompileTimeLimitExceeded,
     CompileMemoryLimitExceed,
     CompileFileLimitExceed,
-    /// The judger failed. The other `System` kinds mean that the checker or interactor did.
+    /// The judger failed.
     SystemError,
+    /// The program needs something that this sandbox can't give it. Heng has no such kind.
+    SystemUnsupported,
+    /// This and the following `System` kinds mean that the checker or interactor failed.
     SystemTimeLimitExceed,
     SystemMemoryLimitExceed,
     SystemOutpuLimitExceeded,
@@ -172,7 +187,7 @@ pub struct Explanation {
     pub expected: Option<Excerpt>,
     /// The beginning of the output. Anything that a program sends to an interactor isn't kept.
     pub output: Option<Excerpt>,
-    /// The end of the error output.
+    /// The error output. If it's too long, the line `[…]` replaces its middle.
     pub error_output: Excerpt,
     /// The exit code, or null if a signal or a limit stopped the program.
     pub exit_code: Option<i32>,

@@ -9,9 +9,10 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::result::EXPLANATIONS_MAX;
-use super::{Case, Check, Envelope, Explain, Feature, File, Job, Program, build, submitted_program};
+use super::{Case, Check, Envelope, Explain, File, Job, Program, build, submitted_program};
 use crate::problem::stored::{LanguageOptions, StoredRequest};
 use crate::problem::{COMPILE_MS, Definition, Details, FileHash, FurtherFiles, Limits, NamedFiles, Policy, case_files};
+use crate::site_languages::SiteLanguages;
 
 /// The most cases of a run. Each gets an explanation.
 pub const CASES_MAX: usize = EXPLANATIONS_MAX;
@@ -51,11 +52,6 @@ impl StoredRun {
     /// The compiler's time limit, for the deadline.
     pub const COMPILE_MS: u32 = COMPILE_MS;
 
-    /// What the judge needs for the program itself. A judge that takes several files also takes jobs.
-    pub fn needed_feature(&self) -> Feature {
-        if self.further_files.is_some() { Feature::FurtherFiles } else { Feature::Jobs }
-    }
-
     /// The time that the deadline must allow for one case.
     pub fn case_ms(&self) -> u32 {
         self.problem.as_ref().map_or(self.limits.time_ms, |problem| problem.definition.case_ms(self.limits.time_ms))
@@ -69,12 +65,12 @@ impl StoredRun {
     }
 
     /// `url` gives the address of a file of a problem's version.
-    pub fn into_job(self, envelope: Envelope, url: impl Fn(Uuid, FileHash) -> String) -> Job {
+    pub fn into_job(self, envelope: Envelope, site: &SiteLanguages, url: impl Fn(Uuid, FileHash) -> String) -> Job {
         let StoredRun { language, options, source, further_files, limits, inputs, problem } = self;
         let request = StoredRequest { version: Uuid::nil(), language, options, source, further_files };
         let mut job = match problem {
             Some(RunProblem { version, definition, details }) => {
-                let whole = build(envelope, &definition, &details, &request, |hash| url(version, hash));
+                let whole = build(envelope, &definition, &details, &request, site, |hash| url(version, hash));
                 Job {
                     program: Program { limits: submitted_program(&request, limits, true).limits, ..whole.program },
                     cases: whole.cases.into_iter().filter(|case| case.is_sample).take(CASES_MAX).collect(),

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::Definition;
+use super::scoring::ScoreMode;
 
 /// A replica or a judge that does not know one of these fields may judge without it, so unknown fields are ignored.
-/// A version that was stored without details has the defaults.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Details {
@@ -35,17 +35,17 @@ pub struct Details {
     /// Whether feedback shows what a program printed, although that can quote included files that runs do not get.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_full_feedback: bool,
-    /// Whether uploads of pairs put the samples before the other cases. The first version of an id decides that.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub has_samples_first: bool,
+    /// The SQL function `note_problem_scale()` reads this.
+    #[serde(skip_serializing_if = "ScoreMode::is_max")]
+    pub score_mode: ScoreMode,
     /// The author's names for the files of [`Definition::jury_programs`], if known.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub jury_files: Vec<String>,
-    /// The limits, the checker and its arguments as the files state them, even if options replace them. The next upload
-    /// uses this to tell whether a kept option would hide a change.
+    /// The limits, the score mode, the checker and its arguments as the files state them, even if options replace them.
+    /// The next upload uses this to tell whether a kept option would hide a change.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub stated: BTreeMap<String, String>,
-    /// The [`UploadOptions`](super::UploadOptions) that were given or kept, by name. `None` if they are not known.
+    /// The [`UploadOptions`](super::UploadOptions) that were given or kept, by name. A download leaves them out.
     pub options: Option<serde_json::Map<String, serde_json::Value>>,
 }
 

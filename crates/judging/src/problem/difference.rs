@@ -43,6 +43,7 @@ named_enum! {
         IncludeInRuns = "include_in_runs",
         FullFeedback = "full_feedback",
         CheckerPoints = "checker_points",
+        ScoreMode = "score_mode",
         Open = "open",
         GroupPoints = "group_points",
         GroupRule = "group_rule",
@@ -181,7 +182,7 @@ impl Facts {
             include_in_runs,
             has_full_feedback,
             is_icpc_2025,
-            has_samples_first: _,
+            score_mode,
             jury_files: _,
             samples: _,
             shown_answers: _,
@@ -194,6 +195,7 @@ impl Facts {
         facts.value(Subject::MemoryLimit, memory_mib);
         facts.value(Subject::OutputLimit, output_mib);
         facts.value(Subject::Policy, policy);
+        facts.value(Subject::ScoreMode, score_mode);
         facts.value(Subject::Open, is_open);
         facts.value(Subject::OnlineJudge, online_judge);
         facts.value(Subject::Eval, defines_eval);

@@ -6,6 +6,7 @@
 pub mod credit;
 mod details;
 pub mod difference;
+mod expectation;
 mod file_hash;
 pub mod further_files;
 pub mod graders;
@@ -23,6 +24,7 @@ use utoipa::ToSchema;
 
 pub use self::credit::CheckerPoints;
 pub use self::details::{Details, TimeRule};
+pub use self::expectation::{Expectation, UnmetExpectation};
 pub use self::file_hash::{FileHash, NotAFileHash};
 pub use self::further_files::FurtherFiles;
 pub use self::included::Included;
@@ -31,6 +33,8 @@ use crate::job::result::ProblemProgram;
 use crate::languages::canonical_language;
 use crate::{Verdict, named_enum};
 
+/// The factors by which a problem or a site may multiply a language's time limit.
+pub const TIME_FACTOR: RangeInclusive<f64> = 0.1..=100.0;
 /// The processor times that a request may ask for.
 pub const TIME_MS: RangeInclusive<u32> = 200..=60_000;
 /// The memory that a request may ask for.
@@ -58,7 +62,7 @@ pub const MIB: u64 = 1 << 20;
 #[serde(deny_unknown_fields)]
 pub struct Definition {
     pub limits: Limits,
-    /// The time factors in percent, by [`canonical_language`]. Other languages have 100.
+    /// The time factors in percent, by [`canonical_language`]. Other languages have the site's factor.
     pub time_percent: BTreeMap<String, u32>,
     pub policy: Policy,
     /// The real names of the cases, in their order and without extension. There is at least one.
@@ -125,12 +129,13 @@ impl Definition {
         time_ms.saturating_mul(self.passes.unwrap_or(1)).saturating_add(starts_ms)
     }
 
-    /// The SQL function `refusing_languages()` decides the same.
+    /// Knows only the built-in names. For a submission, use [`SiteLanguages`](crate::site_languages::SiteLanguages).
     pub fn takes(&self, language: &str) -> bool {
         self.languages.is_empty() || self.languages.contains(&canonical_language(language))
     }
 
-    /// The files beside a program in this language. PyPy gets those of Python, unless it has its own.
+    /// The files beside a program in this language. PyPy gets those of Python, unless it has its own. Like
+    /// [`Definition::takes`], it knows only the built-in names.
     pub fn included_for(&self, language: &str) -> Option<&Included<FileHash>> {
         let language = canonical_language(language);
         let related = if language == "pypy" { "python" } else { &language };
@@ -142,14 +147,6 @@ impl Definition {
         self.included.iter().flat_map(|(language, included)| {
             included.files.iter().map(move |(path, hash)| (format!("{language}/{path}"), *hash))
         })
-    }
-
-    /// The time limit for a program in this language, which may have any of its names.
-    pub fn time_ms(&self, language: &str) -> u32 {
-        // A stored version may have a factor under a name that has since become an alias.
-        let names = [language.to_ascii_lowercase(), canonical_language(language)];
-        let percent = names.iter().find_map(|name| self.time_percent.get(name)).copied().unwrap_or(100);
-        (self.limits.time_ms.saturating_mul(percent) / 100).clamp(*TIME_MS.start(), *TIME_MS.end())
     }
 
     /// All files that the version needs.
@@ -332,6 +329,9 @@ pub struct Solution {
     /// Only for a folder, whose start is `program`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub files: Option<SolutionFiles>,
+    /// If there is one, it decides instead of the label whether the solution agrees.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expectation: Option<Expectation>,
 }
 
 /// The [`FurtherFiles`] of a solution, as they are stored.

@@ -3,7 +3,9 @@
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
+use super::scoring::ScoreMode;
 use super::{CheckerPoints, Convention, Policy};
+use crate::encoding::Encoding;
 use crate::named_enum;
 
 named_enum! {
@@ -56,6 +58,10 @@ pub struct UploadOptions {
     /// Keep the test data byte for byte. By default, byte order marks are removed from text files and CRLF is converted
     /// to LF, and Git LFS pointers, RTF files and pairs' expected outputs that aren't UTF-8 are rejected.
     pub keep_bytes: Option<bool>,
+    /// The encoding of any sources, settings, file names and pairs' text that aren't valid UTF-8, such as `gbk` or
+    /// `windows-1252`. A package's cases are never converted from it.
+    #[param(value_type = Option<String>)]
+    pub encoding: Option<Encoding>,
     /// Don't compare the file that a testlib interactor writes with the expected output.
     pub ignore_interactor_file: Option<bool>,
     /// By default, the layout is detected from the files. `pairs` ignores all settings files.
@@ -71,6 +77,11 @@ pub struct UploadOptions {
     /// How points are awarded. `100` gives each case a share of the points, `easy/*=30,hard/*=70` creates
     /// all-or-nothing groups, and `none` makes the problem pass-fail. The default is the package's scoring.
     pub points: Option<String>,
+    /// How a user's submissions make up their result. `max` counts the best submission, and `max_subtask` adds up the
+    /// best result for each group. The default is the package's setting, or `max_subtask` for an IOI task and `max`
+    /// otherwise.
+    #[param(inline)]
+    pub score_mode: Option<ScoreMode>,
     /// The kind of score that the checker or interactor reports. With testlib, `fraction`, `percent` or `points` sets
     /// the unit of `quitp`. The default is the package's setting, or `pc_only` or `icpc` for pairs with points.
     #[param(inline)]

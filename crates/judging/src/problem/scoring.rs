@@ -40,6 +40,12 @@ impl From<Points> for f64 {
     }
 }
 
+/// With the two decimal places that gradebooks and feedback show.
+pub fn rounded(points: Points) -> Points {
+    const HUNDREDTH: u64 = 10_000;
+    Points { millionths: (points.millionths + HUNDREDTH / 2) / HUNDREDTH * HUNDREDTH }
+}
+
 impl fmt::Display for Points {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f64::from(*self).fmt(f)
@@ -60,6 +66,23 @@ named_enum! {
         All = "all",
         Each = "each",
         Grader = "grader",
+    }
+}
+
+named_enum! {
+    /// How a user's submissions make up their result. With `max`, the best submission counts. With `max_subtask`, the
+    /// best results for each group are added up, as at the IOI.
+    #[derive(Default, ToSchema)]
+    pub enum ScoreMode {
+        #[default]
+        Max = "max",
+        MaxSubtask = "max_subtask",
+    }
+}
+
+impl ScoreMode {
+    pub fn is_max(&self) -> bool {
+        *self == ScoreMode::Max
     }
 }
 

@@ -1,7 +1,6 @@
 //! What the drills `links` and `stores` share: a table of cells that run side by side, each in an installation of its
 //! own.
 
-use std::path::PathBuf;
 use std::time::SystemTime;
 
 use anyhow::ensure;
@@ -32,11 +31,6 @@ impl<S> Cell<S> {
     pub fn new(row: &'static str, column: &str, situation: S) -> Cell<S> {
         Cell { name: format!("{row}-{column}"), row, situation }
     }
-}
-
-/// The executable that this variable names, such as that of an earlier release, or else this one.
-pub(super) fn program(variable: &str) -> std::io::Result<PathBuf> {
-    std::env::var_os(variable).map_or_else(std::env::current_exe, |path| Ok(path.into()))
 }
 
 /// The row or cell that `--variant` names. Otherwise all cells, or in a short drill a few faults that the seed chooses.

@@ -256,8 +256,6 @@ pub struct Plan {
     pub measured: Measured,
     /// Whether the script reads the status often enough itself.
     pub reads_status: bool,
-    /// The executable of the replicas, if it is not this one.
-    pub program: Option<std::path::PathBuf>,
 }
 
 impl Plan {

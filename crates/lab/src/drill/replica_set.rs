@@ -67,14 +67,8 @@ impl ReplicaSet {
             let Urls { database, redis, controller } = urls(number);
             let variables = variables_for(&database, &redis, &controller, address.port());
             let name = format!("replica {}", number + 1);
-            let mut replica = Replica::of_command(
-                name,
-                plan.program.clone(),
-                &["serve"],
-                variables,
-                Arc::clone(&spawner),
-                logs[number].clone(),
-            );
+            let mut replica =
+                Replica::of_command(name, None, &["serve"], variables, Arc::clone(&spawner), logs[number].clone());
             replica.set("HOSTNAME", Some(ReplicaSet::hostname(number)));
             Mutex::new(replica)
         };

@@ -44,7 +44,7 @@ select json_build_object(
                 ) order by a.started_at
             )
             from judge_attempts a
-            where a.submission_id = s.id and a.purpose = 'live'
+            where a.submission_id = s.id
         ),
         '[]'
     ),

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
 use judge_relay_judging::problem::scoring::Points;
+use judge_relay_store::audit::Expected;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -134,6 +135,13 @@ impl Validation {
         self.check(path, id.and_then(id_problem));
     }
 
+    /// Checks that the command's `expected` field names only these settings.
+    pub fn expected(&mut self, expected: &Expected, settings: &[&str]) {
+        if expected.0.keys().any(|name| !settings.contains(&name.as_str())) {
+            self.report("$.expected", format!("must have only these fields: {}", settings.join(", ")));
+        }
+    }
+
     /// Checks a number, if there is one.
     pub fn range(&mut self, path: &str, number: Option<i32>, min: i32, max: i32) {
         if number.is_some_and(|number| !(min..=max).contains(&number)) {
@@ -218,6 +226,12 @@ impl FieldValue for i64 {
     fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<i64> {
         let number: i128 = typed(fields, name, "must be an integer number")?;
         Some(i64::try_from(number).unwrap_or(if number < 0 { i64::MIN } else { i64::MAX }))
+    }
+}
+
+impl FieldValue for Expected {
+    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<Expected> {
+        typed(fields, name, "must be an object").map(Expected)
     }
 }
 

@@ -21,10 +21,17 @@ impl Dialect {
 
     pub fn line(self, cells: &[impl AsRef<str>]) -> String {
         let (separator, other_separator) = match self {
-            Dialect::DecimalPoint => (",", ';'),
-            Dialect::DecimalComma => (";", ','),
+            Dialect::DecimalPoint => (',', ';'),
+            Dialect::DecimalComma => (';', ','),
         };
-        cells.iter().map(|text| cell(text.as_ref(), other_separator)).collect::<Vec<_>>().join(separator) + "\r\n"
+        let mut line = String::new();
+        for text in cells {
+            if !line.is_empty() {
+                line.push(separator);
+            }
+            push_cell(&mut line, text.as_ref(), other_separator);
+        }
+        line + "\r\n"
     }
 
     pub fn number(self, number: f64) -> String {
@@ -37,16 +44,20 @@ impl Dialect {
 
 /// Quotes a text, and puts an apostrophe before what a spreadsheet would run. That includes the text after the other
 /// dialect's separator, a tab or a line break, where a spreadsheet with other settings begins a cell.
-fn cell(text: &str, other_separator: char) -> String {
-    let mut safe = String::new();
+fn push_cell(line: &mut String, text: &str, other_separator: char) {
+    line.push('"');
     for part in text.split_inclusive([other_separator, '\t', '\r', '\n']) {
         let start = part.trim_start_matches(|character: char| character.is_whitespace() || character == '"');
         if start.starts_with(|character: char| FORMULA_SIGNS.contains(character)) {
-            safe.push('\'');
+            line.push('\'');
         }
-        safe.push_str(part);
+        if part.contains('"') {
+            line.push_str(&part.replace('"', "\"\""));
+        } else {
+            line.push_str(part);
+        }
     }
-    format!("\"{}\"", safe.replace('"', "\"\""))
+    line.push('"');
 }
 
 #[cfg(test)]
@@ -57,7 +68,7 @@ mod tests {
     fn no_text_becomes_a_formula_or_another_cell() {
         assert_eq!(Dialect::DecimalPoint.line(&["a,\"b\"\n", "", "x-1"]), "\"a,\"\"b\"\"\n\",\"\",\"x-1\"\r\n");
         for (text, safe) in [("=1", "'=1"), (" +1", "' +1"), ("\t@a", "\t'@a"), ("a;-1", "a;'-1"), ("＝1", "'＝1")] {
-            assert_eq!(cell(text, ';'), format!("\"{safe}\""));
+            assert_eq!(Dialect::DecimalPoint.line(&[text]), format!("\"{safe}\"\r\n"));
         }
     }
 }

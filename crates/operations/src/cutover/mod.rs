@@ -3,16 +3,17 @@
 pub mod import;
 
 use chrono::{DateTime, Utc};
+use judge_relay_store::audit::Expected;
 use judge_relay_store::cutover::comparison::{self, ATTACH_MAX, Attachment, OldVerdict, old_verdict_name};
 use judge_relay_store::cutover::keys::{self, CancelledKey};
-use judge_relay_store::cutover::{self as store, CONTESTS_MAX, CutoverRule, RuleChange, RuleRefusal};
+use judge_relay_store::cutover::{self as store, CONTESTS_MAX, CutoverRule, RuleChange};
 use judge_relay_tabular as tabular;
 
 use crate::common::command::{Command, FieldValue, Input, Nullable, Validation};
 use crate::common::fields::{Fields, id_problem};
 use crate::common::json_list::first_items;
 use crate::delivery::submissions::body::key_problem;
-use crate::{InvalidField, Outcome, Session, command, done};
+use crate::{InvalidField, OperationError, Outcome, Session, command, done};
 
 command! {
     /// Changes to the cutover rule. Any fields that you leave out stay unchanged.
@@ -39,12 +40,23 @@ command! {
         /// A list of failing verdicts, highest first, or `["leverage"]`. If the list is empty, the first failing case
         /// decides the verdict.
         pub verdict_order: Option<Vec<String>>,
+        /// The values that you last read for any of the other fields. If one of them has changed since, the request is
+        /// rejected with a 409.
+        #[schema(value_type = Option<Object>)]
+        pub expected: Option<Expected>,
     }
 }
 
 fn validate(command: SetCutover, validation: &mut Validation) -> RuleChange {
-    let SetCutover { live_from: Nullable(live_from), contests, add_contests, remove_contests, percent, verdict_order } =
-        command;
+    let SetCutover {
+        live_from: Nullable(live_from),
+        contests,
+        add_contests,
+        remove_contests,
+        percent,
+        verdict_order,
+        expected,
+    } = command;
     let add_contests = add_contests.unwrap_or_default();
     let remove_contests = remove_contests.unwrap_or_default();
     validate_contests("$.contests", contests.as_deref().unwrap_or_default(), validation);
@@ -57,11 +69,22 @@ fn validate(command: SetCutover, validation: &mut Validation) -> RuleChange {
     let verdict_order = verdict_order.and_then(|names| {
         validation.parsed("$.verdict_order", store::parse_order(&names.iter().map(String::as_str).collect::<Vec<_>>()))
     });
-    let change = RuleChange { live_from, contests, add_contests, remove_contests, percent, verdict_order };
+    let change = RuleChange {
+        live_from,
+        contests,
+        add_contests,
+        remove_contests,
+        percent,
+        verdict_order,
+        expected: Expected::default(),
+    };
     if change == RuleChange::default() {
-        validation.report("$", format!("must have at least one of {}", SetCutover::FIELDS.join(", ")));
+        let changes: Vec<&str> = SetCutover::FIELDS.iter().copied().filter(|name| *name != "expected").collect();
+        validation.report("$", format!("must have at least one of {}", changes.join(", ")));
     }
-    change
+    let expected = expected.unwrap_or_default();
+    validation.expected(&expected, &["live_from", "contests", "percent", "verdict_order"]);
+    RuleChange { expected, ..change }
 }
 
 fn validate_contests(path: &str, ids: &[String], validation: &mut Validation) {
@@ -74,15 +97,10 @@ fn validate_contests(path: &str, ids: &[String], validation: &mut Validation) {
 pub async fn set(session: Session<'_>, input: Input<SetCutover>) -> Outcome<CutoverRule> {
     let change = input.validated(validate)?;
     let changed = session.store(store::change(session.pool, session.tenant, &change, session.by)).await?;
-    Ok(changed.map_err(|refusal| vec![InvalidField::new(path_of(&refusal), refusal.to_string())])?)
-}
-
-const fn path_of(refusal: &RuleRefusal) -> &'static str {
-    match refusal {
-        RuleRefusal::NothingScheduled | RuleRefusal::InterruptsLive | RuleRefusal::SwitchesEarly => "$.live_from",
-        RuleRefusal::NotListed(_) => "$.remove_contests",
-        RuleRefusal::TooManyContests => "$.add_contests",
-    }
+    changed.map_err(|refusal| match refusal.field() {
+        Some(field) => OperationError::Invalid(vec![InvalidField::new(format!("$.{field}"), refusal.to_string())]),
+        None => OperationError::NotNow(refusal.to_string()),
+    })
 }
 
 command! {

@@ -1,5 +1,6 @@
 //! Pausing lanes, and setting their weight, cap and reserve. All tenants share the lanes.
 
+use judge_relay_store::audit::Expected;
 use judge_relay_store::delivery::lanes::{self, LaneChange, LaneReport, WEIGHT_MAX};
 
 use crate::common::command::{Input, Nullable, Validation};
@@ -15,27 +16,42 @@ command! {
         /// The maximum number of this lane's jobs that can be at the judge. If it's null, only the global cap applies.
         #[schema(value_type = Option<i32>, minimum = 1)]
         pub in_flight_cap: Nullable<i32>,
-        /// The part of the global cap that's reserved for this lane.
+        /// The part of the global cap that's reserved for this lane. It can't exceed the lane's own cap, and the
+        /// reserves of all lanes must add up to less than the global cap.
         #[schema(minimum = 0)]
         pub reserve: Option<i32>,
+        /// The values that you last read for any of the other fields. If one of them has changed since, the request is
+        /// rejected with a 409.
+        #[schema(value_type = Option<Object>)]
+        pub expected: Option<Expected>,
     }
 }
 
 fn validate(command: SetLane, validation: &mut Validation) -> LaneChange {
-    let SetLane { weight, in_flight_cap: Nullable(in_flight_cap), reserve } = command;
+    let SetLane { weight, in_flight_cap: Nullable(in_flight_cap), reserve, expected } = command;
     validation.range("$.weight", weight, 1, WEIGHT_MAX);
     validation.range("$.in_flight_cap", in_flight_cap.flatten(), 1, i32::MAX);
     validation.range("$.reserve", reserve, 0, i32::MAX);
-    let change = LaneChange { weight, in_flight_cap, reserve, paused: None };
+    let change = LaneChange { weight, in_flight_cap, reserve, ..LaneChange::default() };
     if change == LaneChange::default() {
         validation.report("$", "must have at least one of weight, in_flight_cap, reserve");
     }
-    change
+    let expected = expected.unwrap_or_default();
+    validation.expected(&expected, &["weight", "in_flight_cap", "reserve"]);
+    LaneChange { expected, ..change }
 }
 
-/// Changes a lane's settings. Returns all lanes as they are now.
-pub async fn set(session: Session<'_>, name: &str, input: Input<SetLane>) -> Outcome<Vec<LaneReport>> {
-    change(session, &[name], input.validated(validate)?).await
+/// Changes a lane's settings. Returns all lanes as they are now. `configured_cap` is the global cap, if the caller's
+/// settings have one.
+pub async fn set(
+    session: Session<'_>,
+    configured_cap: Option<usize>,
+    name: &str,
+    input: Input<SetLane>,
+) -> Outcome<Vec<LaneReport>> {
+    let settings = input.validated(validate)?;
+    let global_cap = session.store(lanes::global_cap(session.pool, configured_cap)).await?;
+    change(session, &[name], LaneChange { global_cap, ..settings }).await
 }
 
 /// Pauses or resumes lanes; none of them if a name is unknown. Returns all lanes as they are now.
@@ -58,7 +74,7 @@ pub async fn require(session: Session<'_>, chosen: &[&str]) -> Outcome<()> {
 async fn change(session: Session<'_>, chosen: &[&str], change: LaneChange) -> Outcome<Vec<LaneReport>> {
     require(session, chosen).await?;
     for name in chosen {
-        done(session.store(lanes::change(session.pool, name, change, session.by)).await?, "lane")?;
+        done(session.store(lanes::change(session.pool, name, change.clone(), session.by)).await?, "lane")?;
     }
     session.store(lanes::report(session.pool)).await
 }
@@ -80,7 +96,8 @@ mod tests {
     fn null_removes_a_cap_and_omitted_fields_stay() {
         let none = LaneChange { in_flight_cap: Some(None), ..LaneChange::default() };
         assert_eq!(read(r#"{"in_flight_cap":null}"#), Ok(none));
-        let some = LaneChange { weight: Some(3), in_flight_cap: Some(Some(7)), reserve: Some(0), paused: None };
+        let some =
+            LaneChange { weight: Some(3), in_flight_cap: Some(Some(7)), reserve: Some(0), ..LaneChange::default() };
         assert_eq!(read(r#"{"weight":3,"in_flight_cap":7,"reserve":0}"#), Ok(some));
     }
 

@@ -1,9 +1,9 @@
 //! The languages that the judger offers, by its last status.
 
 use chrono::{DateTime, Utc};
-use judge_relay_judging::languages::KnownLanguage;
+use judge_relay_judging::languages::{BUILT_IN_LANGUAGES, BuiltInLanguage, KnownLanguage};
 use judge_relay_judging::problem::stored::StoredRequest;
-pub use judge_relay_package::decode_source;
+pub use judge_relay_package::{SourceText, decode_source};
 use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::heng::request::Warning;
 use judge_relay_protocol::judger_status::SandboxStatus;
@@ -31,6 +31,9 @@ pub struct Language {
     pub name: String,
     /// Other names for the language.
     pub aliases: Vec<String>,
+    /// The site's time limit multiplier for the language. A problem's own multiplier overrides it.
+    #[schema(example = 1)]
+    pub time_factor: f64,
     /// The version of the language's compiler or interpreter. If the sandboxes have different versions, all of them are
     /// listed.
     pub versions: Vec<String>,
@@ -38,12 +41,13 @@ pub struct Language {
 
 pub async fn list(pool: &Pool) -> StoreResult<LanguageList> {
     let Some(report) = current_report(pool).await? else { return Ok(LanguageList::default()) };
-    let sandboxes = report.sandboxes.unwrap_or_default();
-    let works = |language: &KnownLanguage| {
-        sandboxes.iter().any(|sandbox| sandbox.fault.is_none() && sandbox.languages.contains(&language.name))
-    };
-    let working = report.languages.into_iter().filter(works);
-    let items = working.map(|KnownLanguage { name, aliases, versions, .. }| Language { name, aliases, versions });
+    let working = report.working_languages();
+    let items = working.map(|KnownLanguage { name, aliases, time_percent, versions, .. }| Language {
+        name,
+        aliases,
+        time_factor: f64::from(time_percent.unwrap_or(100)) / 100.0,
+        versions,
+    });
     Ok(LanguageList { items: items.collect(), reported_at: Some(report.at) })
 }
 
@@ -63,10 +67,24 @@ impl LanguageNames {
         if controller::awaits_languages(&mut *pool.get().await?).await? {
             return Ok(LanguageNames(Vec::new()));
         }
-        let SystemStatus { mut languages, sandboxes, .. } = current_report(pool).await?.unwrap_or_default();
+        Ok(LanguageNames::of(current_report(pool).await?.unwrap_or_default()))
+    }
+
+    /// Those of the judger's last report, however old. If there's none, the built-in ones.
+    pub async fn last_known(pool: &Pool) -> StoreResult<LanguageNames> {
+        let reported = LanguageNames::of(controller::report(pool).await?.unwrap_or_default());
+        let known = |language: &BuiltInLanguage| KnownLanguage {
+            name: language.name.to_owned(),
+            aliases: language.aliases.iter().map(|alias| (*alias).to_owned()).collect(),
+            ..KnownLanguage::default()
+        };
+        Ok(if reported.is_empty() { LanguageNames(BUILT_IN_LANGUAGES.iter().map(known).collect()) } else { reported })
+    }
+
+    fn of(SystemStatus { mut languages, sandboxes, .. }: SystemStatus) -> LanguageNames {
         let sandboxes = sandboxes.unwrap_or_default();
         languages.retain(|language| !is_not_installed(language, &sandboxes));
-        Ok(LanguageNames(languages))
+        LanguageNames(languages)
     }
 
     pub fn is_empty(&self) -> bool {

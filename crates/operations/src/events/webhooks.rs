@@ -35,7 +35,7 @@ command! {
 }
 
 impl Command for WebhookSettings {
-    const FIELDS: &[&str] = &["url", "event_types", "details", "concurrency_max"];
+    const FIELDS: &[&str] = &["url", "event_types", "details", "concurrency_max", "expected"];
 
     fn from_fields(fields: &mut Fields<'_>) -> Self {
         WebhookSettings {
@@ -43,6 +43,7 @@ impl Command for WebhookSettings {
             event_types: Field::read_field(fields, "event_types"),
             details: Field::read_field(fields, "details"),
             concurrency_max: Nullable::read_field(fields, "concurrency_max").0,
+            expected: Field::read_field(fields, "expected"),
         }
     }
 }
@@ -88,6 +89,9 @@ fn validate(settings: WebhookSettings, policy: &AddressPolicy, validation: &mut 
     let url = settings.url.and_then(|url| validation.parsed("$.url", policy.parse_url(&url)));
     validation.parsed("$.event_types", settings.event_types.as_deref().map_or(Ok(()), event_types::check));
     validation.range("$.concurrency_max", settings.concurrency_max.flatten(), 1, 100);
+    if let Some(expected) = &settings.expected {
+        validation.expected(expected, &["url", "event_types", "details", "concurrency_max"]);
+    }
     WebhookSettings { url, ..settings }
 }
 
@@ -102,7 +106,8 @@ pub async fn create(
         let NewWebhook { name, url, event_types, details, concurrency_max } = new;
         validation.check("$.name", parse_name(&name).err());
         let concurrency_max = concurrency_max.map(Some);
-        (name, validate(WebhookSettings { url: Some(url), event_types, details, concurrency_max }, policy, validation))
+        let settings = WebhookSettings { url: Some(url), event_types, details, concurrency_max, expected: None };
+        (name, validate(settings, policy, validation))
     })?;
     let warnings = warnings(session, &settings).await?;
     Ok(WebhookEndpoint { warnings, ..change(session, &name, EndpointChange::Create(settings)).await? })

@@ -40,6 +40,8 @@ command! {
         pub boundary: Option<String>,
         /// Narrows `cause_class` to the dead letters of submissions for this problem.
         pub problem_id: Option<String>,
+        /// Narrows `cause_class` to the dead letters with a lower ID. Use the `before` value from a dry run.
+        pub before: Option<Uuid>,
         /// Only show which submissions would be affected.
         pub dry_run: Option<bool>,
     }
@@ -62,6 +64,8 @@ command! {
         /// Narrows `cause_class` to the dead letters that don't have a known submission, and therefore don't have a
         /// problem.
         pub without_problem: Option<bool>,
+        /// Narrows `cause_class` to the dead letters with a lower ID. Use the `before` value from a dry run.
+        pub before: Option<Uuid>,
         /// The reason, as free text.
         pub reason: String,
         /// Show the outcome for each item without changing anything.
@@ -77,6 +81,8 @@ pub struct DeadLetterPage {
     /// How many submissions were redriven, or how many dead letters were or would be dismissed.
     pub done: usize,
     pub items: Vec<DeadLetterAnswer>,
+    /// For a dry run by cause: the bound that leaves out later dead letters.
+    pub before: Option<Uuid>,
 }
 
 impl DeadLetterPage {
@@ -146,6 +152,7 @@ impl Which {
             ("$.boundary", group.boundary.is_some()),
             ("$.problem_id", group.problem_id.is_some()),
             ("$.without_problem", group.has_problem.is_some()),
+            ("$.before", group.before.is_some()),
         ] {
             if is_given && ids.is_some() {
                 validation.report_all(vec![InvalidField::new(path, "must be left out when ids are given")]);
@@ -179,6 +186,15 @@ impl Which {
         }
     }
 
+    /// Narrows a cause to the dead letters that exist now, and returns the bound.
+    async fn narrow(&mut self, session: Session<'_>, scope: TenantScope<'_>) -> Outcome<Option<Uuid>> {
+        let Which::Cause(group) = self else { return Ok(None) };
+        let open = DeadLetterFilter { is_open: Some(true), ..group.clone() };
+        let newest = session.store(store::list(session.pool, scope, &open, 1)).await?.pop();
+        group.before = Some(newest.map_or(Uuid::nil(), |newest| Uuid::from_u128(newest.id.as_u128() + 1)));
+        Ok(group.before)
+    }
+
     /// The dead letters for one call, and how many there are in all.
     async fn page(
         &self,
@@ -198,12 +214,14 @@ impl Which {
 /// Redrives the parked submissions of dead letters.
 pub async fn redrive(session: Session<'_>, input: Input<RedriveDeadLetters>) -> Outcome<DeadLetterPage> {
     let Session { pool, tenant, by, .. } = session;
-    let (which, dry_run) =
-        input.validated(|RedriveDeadLetters { ids, cause_class, boundary, problem_id, dry_run }, validation| {
-            let group = DeadLetterFilter { cause_class, boundary, problem_id, ..DeadLetterFilter::default() };
-            (Which::validate(ids, group, validation), dry_run.unwrap_or(false))
-        })?;
-    let (named, matched) = which.page(session, TenantScope { tenant, include_unowned: false }, true).await?;
+    let (mut which, dry_run) = input.validated(|command: RedriveDeadLetters, validation| {
+        let RedriveDeadLetters { ids, cause_class, boundary, problem_id, before, dry_run } = command;
+        let group = DeadLetterFilter { cause_class, boundary, problem_id, before, ..DeadLetterFilter::default() };
+        (Which::validate(ids, group, validation), dry_run.unwrap_or(false))
+    })?;
+    let scope = TenantScope { tenant, include_unowned: false };
+    let before = if dry_run { which.narrow(session, scope).await? } else { None };
+    let (named, matched) = which.page(session, scope, true).await?;
     let found = session.store(redrive::dead_letters_by_id(pool, tenant, &named)).await?;
     let open = found.iter().filter(|dead_letter| dead_letter.resolved_by.is_none());
     let ids = Vec::from_iter(open.map(|dead_letter| dead_letter.submission).collect::<HashSet<_>>());
@@ -217,7 +235,7 @@ pub async fn redrive(session: Session<'_>, input: Input<RedriveDeadLetters>) -> 
     let items = found.iter().map(|dead_letter| redriven(dead_letter, &answers)).chain(missing.map(not_found));
     let items = items.map(|item| item.named(&names)).collect();
     let done = answers.values().filter(|answer| matches!(answer, Answered::Done(_))).count();
-    Ok(DeadLetterPage { dry_run, matched, done, items })
+    Ok(DeadLetterPage { dry_run, matched, done, items, before })
 }
 
 fn redriven(dead_letter: &DeadLetterRef, answers: &HashMap<SubmissionId, Answered<Redriven>>) -> DeadLetterAnswer {
@@ -251,13 +269,15 @@ pub async fn dismiss(
     scope: TenantScope<'_>,
     input: Input<DismissDeadLetters>,
 ) -> Outcome<DeadLetterPage> {
-    let (which, reason, dry_run) = input.validated(|command: DismissDeadLetters, validation| {
-        let DismissDeadLetters { ids, cause_class, boundary, problem_id, without_problem, reason, dry_run } = command;
+    let (mut which, reason, dry_run) = input.validated(|command: DismissDeadLetters, validation| {
+        let DismissDeadLetters { ids, cause_class, boundary, problem_id, without_problem, before, reason, dry_run } =
+            command;
         let has_problem = (without_problem == Some(true)).then_some(false);
-        let group = DeadLetterFilter { cause_class, boundary, problem_id, has_problem, ..Default::default() };
+        let group = DeadLetterFilter { cause_class, boundary, problem_id, has_problem, before, ..Default::default() };
         validation.id("$.reason", Some(&reason));
         (Which::validate(ids, group, validation), reason, dry_run.unwrap_or(false))
     })?;
+    let before = if dry_run { which.narrow(session, scope).await? } else { None };
     let (ids, matched) = which.page(session, scope, false).await?;
     let dismissal = Dismissal { scope, by: session.by, reason: &reason, target: &which.target(), dry_run };
     let handled = session.store(store::dismiss(session.pool, &ids, &dismissal)).await?;
@@ -268,6 +288,7 @@ pub async fn dismiss(
         matched,
         done,
         items: handled.into_iter().map(|one| dismissed(one, dry_run).named(&names)).collect(),
+        before,
     })
 }
 

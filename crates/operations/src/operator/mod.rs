@@ -1,8 +1,9 @@
-//! Operator commands on submissions, dead letters, actors and tokens.
+//! Operator commands on submissions, users, dead letters, actors and tokens.
 
 pub mod actor_jobs;
 pub mod actors;
 pub mod dead_letters;
+pub mod disqualifications;
 pub mod rejudge;
 pub mod rejudge_batches;
 pub mod rejudge_items;

@@ -11,7 +11,7 @@ use judge_relay_store::operator::rejudge_batches::shadows::{Choice, Unfinished};
 use judge_relay_store::operator::rejudge_batches::{self as store, BatchRow, Control, NewBatch};
 use judge_relay_store::problems::deletion;
 use judge_relay_store::reports::selection::queued::{self, Queued};
-use judge_relay_store::reports::selection::{Preview, Selection};
+use judge_relay_store::reports::selection::{Preview, Selection, narrowing};
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
@@ -121,8 +121,13 @@ pub async fn create(
     };
     let patch = if is_retry { None } else { check(session, &new, included, patch).await? };
     if dry_run {
+        // A comparison changes no verdict, and an end of its time range would hide the arrivals that it reports.
+        let narrowed = match new.is_shadow {
+            true => None,
+            false => Some(Box::new(session.store(narrowing::until_now(pool, &new.selection)).await?)),
+        };
         let (found, queued) = session.store(queued::preview_batch(pool, tenant, &new.selection, included)).await?;
-        return Ok(Created::DryRun(BatchPreview { found, queued, patch }));
+        return Ok(Created::DryRun(BatchPreview { found: Preview { narrowed, ..found }, queued, patch }));
     }
     let id = stored_id(session.store(store::create(pool, &new)).await?, new.id, "Batch")?;
     let (mut row, is_new) = (read(session, id).await?, id == new.id);
@@ -242,8 +247,7 @@ pub async fn items(
 ) -> Outcome<Vec<Item>> {
     let rows = session.store(store::items::list(session.pool, session.tenant, id, filter, after, limit)).await?;
     if rows.is_empty() {
-        // Tells an unknown batch from one without matches.
-        read(session, id).await?;
+        require_batch(session, id).await?;
     }
     Ok(rows)
 }
@@ -258,10 +262,15 @@ pub async fn differences(
 ) -> Outcome<Vec<Difference>> {
     let rows = session.store(store::differences::list(session.pool, session.tenant, id, filter, after, limit)).await?;
     if rows.is_empty() {
-        // Tells an unknown batch from one without differences.
-        read(session, id).await?;
+        require_batch(session, id).await?;
     }
     Ok(rows)
+}
+
+/// Tells an unknown batch from one without matches.
+async fn require_batch(session: Session<'_>, id: Uuid) -> Outcome<()> {
+    let state = session.store(store::state(session.pool, session.tenant, id)).await?;
+    state.map(drop).ok_or(OperationError::NotFound("batch"))
 }
 
 #[cfg(test)]

@@ -22,7 +22,8 @@ pub async fn zip(session: Session<'_>, version: Version, slot: impl Send + 'stat
     on_thread(move || {
         let _slot = slot;
         let mut writer = BufWriter::new(tempfile::tempfile()?);
-        judge_relay_package::write_zip(&version.definition, &version.details, data, &sources, &mut writer)
+        let uploaded_at = version.created_at.into();
+        judge_relay_package::write_zip(&version.definition, &version.details, data, &sources, uploaded_at, &mut writer)
             .map_err(io::Error::other)?;
         writer.rewind()?;
         Ok(writer.into_inner()?)

@@ -9,7 +9,7 @@ use judge_relay_store::reports::selection::{self, Count, Selection};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::support::Support;
+use super::support::{self, Support};
 use super::upload::{self, UploadedProblem};
 use super::{difference, report};
 use crate::common::command::{Input, Validation};
@@ -62,6 +62,7 @@ pub async fn set_limits(session: Session<'_>, problem_id: &str, input: Input<Set
         *factors = judge_relay_package::time_percent(options.time_factors.as_deref()).map_err(upload::unreadable)?;
     }
     judge_relay_package::check_scaled_times(limits.time_ms, factors).map_err(upload::unreadable)?;
+    support::check_time_factors(session, &next.definition).await?;
     next.details.is_time_limit_guessed &= options.time_limit_ms.is_none();
     if let Some(recorded) = &mut next.details.options {
         recorded.extend(options.given());
@@ -96,7 +97,8 @@ pub async fn restore(session: Session<'_>, problem_id: &str, number: i32) -> Out
 
 /// Adds a version with the content of `next`, whose files are stored.
 pub(super) async fn replace(session: Session<'_>, current: &Version, next: &Version) -> Outcome<UploadedProblem> {
-    let warning = Support::read(session).await?.check(&next.definition)?;
+    let mut warnings = Vec::from_iter(Support::read(session).await?.check(&next.definition)?);
+    warnings.extend(support::unknown_languages(session, &next.definition).await?);
     let changes = difference::between(session, current, next).await?;
     let new = NewVersion {
         tenant: session.tenant,
@@ -107,7 +109,7 @@ pub(super) async fn replace(session: Session<'_>, current: &Version, next: &Vers
         by: session.by,
     };
     let (version, changed) = upload::add_version(session, new).await?;
-    Ok(UploadedProblem::of(session, &version, changed, changes, warning.into_iter().collect()).await)
+    Ok(UploadedProblem::of(session, &version, changed, changes, warnings).await)
 }
 
 /// Deletes all versions, unless a submission or a batch still needs one.

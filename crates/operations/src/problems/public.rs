@@ -1,6 +1,7 @@
 //! What submitters may know of a problem: its limits, its languages and its public cases.
 
 use judge_relay_judging::problem::scoring;
+use judge_relay_store::problems::languages::of_site;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -68,7 +69,8 @@ pub async fn read(session: Session<'_>, problem_id: &str, after: usize) -> Outco
     let next = public.next().and(cases.last()).map(|last| last.number);
 
     let working = session.store(languages::list(session.pool)).await?.items;
-    let names = working.into_iter().map(|language| language.name).filter(|name| definition.takes(name));
+    let site = session.store(of_site(session.pool)).await?;
+    let names = working.into_iter().map(|language| language.name).filter(|name| site.is_taken(definition, name));
     Ok(PublicProblem {
         problem_id: version.problem_id.clone(),
         version: version.number,
@@ -79,7 +81,7 @@ pub async fn read(session: Session<'_>, problem_id: &str, after: usize) -> Outco
         input_file: definition.named_files.input.clone(),
         output_file: definition.named_files.output.clone(),
         max_score: (!definition.groups.is_empty()).then(|| scoring::max_score(&definition.groups).into()),
-        languages: names.map(|name| ProblemLanguage { time_limit_ms: definition.time_ms(&name), name }).collect(),
+        languages: names.map(|name| ProblemLanguage { time_limit_ms: site.time_ms(definition, &name), name }).collect(),
         case_count: definition.cases.len(),
         open: version.details.is_open,
         cases,

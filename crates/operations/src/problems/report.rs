@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
 use judge_relay_judging::problem::difference::Change;
-use judge_relay_judging::problem::scoring::{self, Group, GroupRule};
+use judge_relay_judging::problem::scoring::{self, Group, GroupRule, ScoreMode};
 use judge_relay_judging::problem::{AfterInteractor, CheckerPoints, Convention, Judging, Policy};
 use judge_relay_store::db::hidden_tenant::HiddenTenant;
 use judge_relay_store::operator::rejudge::count_outdated;
@@ -73,6 +73,7 @@ pub struct ProblemVersion {
     pub max_score: Option<f64>,
     /// Empty for a pass-fail problem.
     pub groups: Vec<ProblemGroup>,
+    pub score_mode: ScoreMode,
     /// Null if the problem doesn't expect points from its checker or interactor, or if it uses the `cms` convention.
     pub checker_points: Option<CheckerPoints>,
     /// The languages that submissions can use. Empty if any language is allowed.
@@ -154,6 +155,7 @@ impl From<&Version> for ProblemVersion {
             output_file: definition.named_files.output.clone(),
             max_score: (!groups.is_empty()).then(|| scoring::max_score(groups).into()),
             groups: groups.iter().map(group).collect(),
+            score_mode: details.score_mode,
             checker_points: definition.checker_points,
             languages: definition.languages.iter().cloned().collect(),
             included_files: definition.included_files().map(|(path, _)| path).collect(),
@@ -187,8 +189,7 @@ pub struct ProblemReport {
     pub shown: ProblemVersion,
     /// The names of the version's cases, in order.
     pub cases: Vec<String>,
-    /// The options that the version was uploaded with, keyed by name. If it was uploaded with judge-relay 0.2.0, the
-    /// options are inferred.
+    /// The options that the version was uploaded with, keyed by name.
     #[schema(value_type = Object)]
     pub options: OptionMap,
     /// The number of the previous version in `versions`, if there is one.
@@ -197,7 +198,8 @@ pub struct ProblemReport {
     pub changes: Vec<Change>,
     /// The problem's 50 newest versions that haven't expired. The current version comes first.
     pub versions: Vec<ProblemVersion>,
-    /// The problem's submissions that have a verdict from an older version or are waiting for one.
+    /// The problem's submissions that have a verdict from an older version or are waiting for one. Verdicts that
+    /// an operator kept when applying a comparison don't count.
     pub outdated_verdicts: Count,
 }
 

@@ -1,9 +1,11 @@
 //! What the judge can do with a problem.
 
-use judge_relay_judging::job::{Feature, Features};
+use judge_relay_judging::job::Feature;
 use judge_relay_judging::problem::Definition;
+use judge_relay_protocol::controller::judge::JudgeKind;
 use judge_relay_protocol::heng::request::of_problem;
 use judge_relay_store::delivery::controller;
+use judge_relay_store::problems::languages;
 
 use super::upload::invalid;
 use crate::delivery::languages::LanguageNames;
@@ -15,38 +17,37 @@ const SOURCE_ROOM_MIN: usize = 16 * 1024;
 #[derive(Clone, Debug)]
 pub struct Support {
     /// `None` until a replica has reached the judge.
-    judge: Option<Features>,
+    judge: Option<JudgeKind>,
 }
 
 impl Support {
     pub async fn read(session: Session<'_>) -> Outcome<Support> {
-        Ok(Support { judge: session.store(controller::features(session.pool)).await? })
+        Ok(Support { judge: session.store(controller::judge(session.pool)).await? })
     }
 
-    /// A judge that has not answered yet counts as having all features, so that an early upload means the same as a
-    /// later one.
-    pub fn features(&self) -> Features {
-        self.judge.clone().unwrap_or_else(Features::all)
+    pub fn is_heng(&self) -> bool {
+        self.judge == Some(JudgeKind::Heng)
     }
 
-    pub fn has_jobs(&self) -> bool {
-        self.judge.is_some() && self.features().has(Feature::Jobs)
+    pub fn is_judger(&self) -> bool {
+        self.judge == Some(JudgeKind::Judger)
     }
 
     /// Refuses a problem that cannot be judged by its rules. Returns a warning if that is not known yet.
     pub fn check(&self, definition: &Definition) -> Outcome<Option<String>> {
+        if self.is_judger() {
+            return Ok(None);
+        }
         let room = of_problem::source_room(definition);
-        if !self.has_jobs() && room < SOURCE_ROOM_MIN {
+        if room < SOURCE_ROOM_MIN {
             return Err(invalid(format!(
                 "its {} cases leave only {room} bytes of a request for the source; merge cases, or use `judge-relay judger`",
                 definition.cases.len()
             )));
         }
-        let judge = self.judge.clone().unwrap_or_default();
         // Points from a checker are named first, because no other convention or scoring would help such a problem.
-        let points =
-            Some(Feature::CheckerPoints).filter(|points| points.is_needed_by(definition) && !judge.has(*points));
-        let Some(feature) = points.or_else(|| judge.missing_for(definition)) else { return Ok(None) };
+        let points = Some(Feature::CheckerPoints).filter(|points| points.is_needed_by(definition));
+        let Some(feature) = points.or_else(|| Feature::needed_by(definition)) else { return Ok(None) };
         let needed = feature.description();
         if self.judge.is_none() {
             return Ok(Some(format!(
@@ -63,29 +64,34 @@ impl Support {
             // Without one of these, the problem would give other verdicts.
             Feature::CaseArguments
             | Feature::Cms
-            | Feature::FurtherFiles
             | Feature::IncludedFiles
-            | Feature::Jars
-            | Feature::Jobs
             | Feature::Managers
             | Feature::NamedFiles
             | Feature::Passes => "leave this problem out",
         };
-        if judge.has(Feature::Jobs) {
-            return Err(invalid(format!(
-                "the problem needs {needed}, which the running judger lacks; update `judge-relay judger`, or {alternative}"
-            )));
-        }
         Err(invalid(format!(
             "the problem needs {needed}, which heng-controller would ignore; use `judge-relay judger`, or {alternative}"
         )))
     }
 }
 
+/// Rejects different time factors for two names of one language. A package alone shows that only for built-in names.
+pub async fn check_time_factors(session: Session<'_>, definition: &Definition) -> Outcome<()> {
+    let site = session.store(languages::of_site(session.pool)).await?;
+    match site.conflicting_factors(definition) {
+        Some((one, other)) => {
+            Err(invalid(format!("the option time_factors names one language twice, as {one} and {other}; keep one")))
+        }
+        None => Ok(()),
+    }
+}
+
 /// A warning for each language of the problem or its time factors that the judge does not offer.
 pub async fn unknown_languages(session: Session<'_>, definition: &Definition) -> Outcome<Vec<String>> {
     let names = session.store(LanguageNames::read(session.pool)).await?;
-    let warning = |name: &String| Some(format!("the option time_factors names {name}, which {}", names.flaw(name)?));
+    // Nothing else would reveal a mistyped factor, so it's also checked while the judge doesn't report its languages.
+    let known = session.store(LanguageNames::last_known(session.pool)).await?;
+    let warning = |name: &String| Some(format!("the option time_factors names {name}, which {}", known.flaw(name)?));
     let unoffered = |name: &String| Some(format!("the problem takes {name}, which {}", names.flaw(name)?));
     // PyPy comes with Python unasked.
     let taken = definition.languages.iter().filter(|name| *name != "pypy" || !definition.takes("python"));

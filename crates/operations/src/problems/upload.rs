@@ -134,7 +134,7 @@ impl Upload {
         let current = previous.clone().map(|version| (version.definition, version.details));
         let kept = previous.as_ref().filter(|_| keeps_options).map(|version| previous_options::kept(version, &options));
         let destination =
-            Destination { features: support.features(), current, kept: kept.transpose()?.unwrap_or_default() };
+            Destination { is_heng: support.is_heng(), current, kept: kept.transpose()?.unwrap_or_default() };
         let (package, _slot) =
             on_thread(move || Ok((judge_relay_package::read(input, &options, &bounds, &destination), slot))).await?;
         let package = Arc::new(package.map_err(unreadable)?);
@@ -143,6 +143,7 @@ impl Upload {
         let mut warnings: Vec<String> =
             package.warnings.iter().map(|warning| with_full_command(warning, &problem_id, session.tenant)).collect();
         warnings.extend(support.check(definition)?);
+        support::check_time_factors(session, definition).await?;
         warnings.extend(support::unknown_languages(session, definition).await?);
         let mut changes = Vec::new();
         let mut changed_files = Vec::new();
@@ -156,11 +157,14 @@ impl Upload {
             }
             warnings.extend(warning_of_lost_checker(previous, &changes));
         }
+        // Uploading the current version's own download mustn't erase the record of its options.
+        let original =
+            previous.clone().filter(|version| package.is_download && version.has_content(definition, &package.details));
         let new = NewVersion {
             tenant: session.tenant,
             problem_id: &problem_id,
             definition,
-            details: &package.details,
+            details: original.as_ref().map_or(&package.details, |version| &version.details),
             based_on: None,
             by: session.by,
         };
@@ -288,6 +292,7 @@ pub fn no_temporary_file(error: &io::Error) -> OperationError {
 pub(super) fn unreadable(error: PackageError) -> OperationError {
     match error {
         PackageError::Refused(why) | PackageError::TooLarge(why) => invalid(why),
+        PackageError::UnreadableName(_) => invalid(error.to_string()),
         PackageError::Io(error) => no_temporary_file(&error),
     }
 }

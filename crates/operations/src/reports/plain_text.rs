@@ -2,8 +2,8 @@
 
 use chrono::SecondsFormat;
 use judge_relay_base::{table, visible};
-use judge_relay_grading::grades::rounded;
 use judge_relay_judging::job::result::{Difference, ExceededLimit, Excerpt, Explanation};
+use judge_relay_judging::problem::scoring::rounded;
 
 use super::results::ResultCell;
 use super::results::feedback::Feedback;
@@ -23,8 +23,12 @@ pub fn named(id: &str, name: Option<&str>) -> String {
 pub fn text_of_points(cell: &ResultCell) -> String {
     let mut text = match cell.score.zip(cell.max_score.and_then(|points| points.try_into().ok())) {
         Some((score, max_score)) => format!("points: {} of {}", rounded(score), rounded(max_score)),
+        None if cell.withheld => "The grade is withheld.".to_owned(),
         None => format!("solved: {}", if cell.solved { "yes" } else { "no" }),
     };
+    if cell.combined {
+        text += "\nThese points add up your best result for each subtask, from several submissions.";
+    }
     if cell.unjudged {
         text += "\nA submission is not judged yet, so this result may change.";
     }
@@ -69,7 +73,7 @@ fn cases_for_student(cases: &[ReportedCase]) -> String {
     let rows = Vec::from_iter(cases.iter().zip(1..).map(row));
     let head = ["case", "result", "time", "memory", "message"];
     let shown = || (0..head.len()).filter(|at| rows.iter().any(|row| !row[*at].is_empty()));
-    let cells = Vec::from_iter(rows.iter().map(|row| shown().map(|at| visible::line(&row[at])).collect()));
+    let cells = Vec::from_iter(rows.iter().map(|row| shown().map(|at| row[at].clone()).collect()));
     table::within(FILE_WIDTH, &Vec::from_iter(shown().map(|at| head[at])), &cells)
 }
 
@@ -111,7 +115,7 @@ fn team_message(number: usize, case: &ReportedCase) -> Option<String> {
     let text = case.team_message.clone()?;
     let name = case.name.clone().unwrap_or_else(|| number.to_string());
     let remark = if case.is_team_message_secret() { ", hidden from contestants" } else { "" };
-    let message = excerpt("message for the submitter", "beginning", &Excerpt { text, truncated: false });
+    let message = excerpt("message for the submitter", "its beginning", &Excerpt { text, truncated: false });
     Some(format!("case {}{remark}\n{message}", visible::line(&name)))
 }
 
@@ -123,20 +127,20 @@ fn explanation(case: &ReportedCase, verdict: &str, explanation: &Explanation) ->
     head.extend((!explanation.public).then(|| "hidden from contestants".to_owned()));
     let mut lines = vec![visible::line(&head.join(", "))];
     lines.extend(explanation.difference.iter().map(difference));
-    lines.push(excerpt("input", "beginning", &explanation.input));
+    lines.push(excerpt("input", "its beginning", &explanation.input));
     if explanation.input_lacks_line_end() {
         lines.push("  the input has no line end after its last line".to_owned());
     }
-    lines.extend(explanation.expected.iter().map(|text| excerpt("expected output", "beginning", text)));
-    lines.extend(explanation.output.iter().map(|text| excerpt("output", "beginning", text)));
+    lines.extend(explanation.expected.iter().map(|text| excerpt("expected output", "its beginning", text)));
+    lines.extend(explanation.output.iter().map(|text| excerpt("output", "its beginning", text)));
     if !explanation.error_output.text.is_empty() {
-        lines.push(excerpt("error output", "end", &explanation.error_output));
+        lines.push(excerpt("error output", "a part", &explanation.error_output));
     }
     lines.join("\n")
 }
 
 /// Quotes and escapes show the blanks and invisible characters of both lines.
-fn difference(Difference { line, expected, received }: &Difference) -> String {
+pub(crate) fn difference(Difference { line, expected, received }: &Difference) -> String {
     let quoted =
         |text: &Option<String>| text.as_ref().map_or("the end of the output".to_owned(), |text| format!("{text:?}"));
     format!("  first difference, in line {line}:\n    expected {}\n    received {}", quoted(expected), quoted(received))
@@ -147,7 +151,7 @@ pub fn excerpt(title: &str, kept_part: &str, excerpt: &Excerpt) -> String {
     if excerpt.text.is_empty() {
         return format!("  {title}: {}", if excerpt.truncated { "not shown" } else { "empty" });
     }
-    let remark = if excerpt.truncated { format!(" (only its {kept_part})") } else { String::new() };
+    let remark = if excerpt.truncated { format!(" (only {kept_part})") } else { String::new() };
     let lines: String = excerpt.text.split_terminator('\n').flat_map(|line| ["\n    ", line]).collect();
     format!("  {title}{remark}:{lines}")
 }

@@ -58,8 +58,10 @@ pub struct Erasure {
     /// Other IDs that may belong to the same person and aren't erased: numbered ones such as `Ann Lee (51)`, and similar
     /// IDs and names if nothing was found.
     pub similar_users: Vec<SimilarUser>,
-    /// If nothing was found in the given contest or course, the ones that the user does have data in.
+    /// If you specified a contest or course, the other ones that the user has data in. That data isn't erased.
     pub other_scopes: Vec<ErasureScope>,
+    /// If you specified a contest or course, the number of the user's submissions outside it. They aren't erased.
+    pub other_submissions: i64,
     /// What to check before you confirm, or what the erasure is waiting for.
     pub warning: Option<String>,
 }
@@ -73,6 +75,12 @@ pub struct ErasureScope {
     pub submissions: i64,
     /// The number of verdicts from expired submissions that are still in the counters, not including compile errors.
     pub expired: i64,
+}
+
+impl From<ScopeCounts> for ErasureScope {
+    fn from(ScopeCounts { kind, id, submissions, expired }: ScopeCounts) -> ErasureScope {
+        ErasureScope { kind, id, submissions, expired }
+    }
 }
 
 fn validate(command: EraseUser, validation: &mut Validation) -> EraseUser {
@@ -103,6 +111,9 @@ pub async fn erase(session: Session<'_>, input: Input<EraseUser>) -> Outcome<Era
     } else {
         work(session, user).await?
     };
+    let elsewhere = session.store(erasure::elsewhere(session.pool, user)).await?;
+    let other_scopes = elsewhere.scopes.into_iter().map(ErasureScope::from).collect();
+    let progress = Erasure { other_scopes, other_submissions: elsewhere.submissions, ..progress };
     if found {
         return Ok(Erasure {
             found,
@@ -110,7 +121,6 @@ pub async fn erase(session: Session<'_>, input: Input<EraseUser>) -> Outcome<Era
             ..progress
         });
     }
-    let anywhere = UserInScope { contest_id: None, course_id: None, ..user };
     // The search reads all of the tenant's users. Repeating a finished erasure must succeed even if that times out.
     let similar_users = match similar_users::suggestions(session, user.user_id).await {
         Err(OperationError::Store(error)) => {
@@ -119,7 +129,7 @@ pub async fn erase(session: Session<'_>, input: Input<EraseUser>) -> Outcome<Era
         }
         other => other?,
     };
-    Ok(Erasure { similar_users, other_scopes: unfinished(session, anywhere).await?.scopes, ..progress })
+    Ok(Erasure { similar_users, ..progress })
 }
 
 async fn work(session: Session<'_>, user: UserInScope<'_>) -> Outcome<Erasure> {
@@ -142,7 +152,6 @@ async fn work(session: Session<'_>, user: UserInScope<'_>) -> Outcome<Erasure> {
 async fn unfinished(session: Session<'_>, user: UserInScope<'_>) -> Outcome<Erasure> {
     let Remaining { submissions, expired, shadows_and_runs, scopes } =
         session.store(erasure::remaining(session.pool, user)).await?;
-    let scope = |ScopeCounts { kind, id, submissions, expired }| ErasureScope { kind, id, submissions, expired };
-    let scopes = scopes.into_iter().map(scope).collect();
+    let scopes = scopes.into_iter().map(ErasureScope::from).collect();
     Ok(Erasure { submissions, expired, shadows_and_runs, scopes, ..Erasure::default() })
 }

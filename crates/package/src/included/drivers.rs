@@ -35,7 +35,7 @@ pub fn find(
     let submission = format!("{stem}.{}", extension_of(language));
     let mut texts = Texts::new();
     for (name, path) in files.iter().filter(|(name, _)| super::is_code(name)) {
-        texts.insert(name.clone(), tree.text(path, BYTES_MAX as usize)?);
+        texts.insert(name.clone(), tree.source(path, BYTES_MAX as usize)?.normalized());
     }
     let is_in_language = |name: &&String| programs::language_of(name) == programs::language_of(&submission);
     let sources: Vec<String> = texts.keys().filter(is_in_language).cloned().collect();

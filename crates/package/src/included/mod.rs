@@ -6,15 +6,16 @@ mod submission_name;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use judge_relay_judging::encoding::Encoding;
 use judge_relay_judging::languages::{BuiltInLanguage, canonical_language};
 use judge_relay_judging::problem::included::{BYTES_MAX, DEFAULT, FILES_MAX, InvalidIncluded, is_jar};
 use judge_relay_judging::problem::{FileHash, Included, UploadOptions};
 
 use crate::draft::Draft;
 use crate::spool::Spool;
-use crate::text::{self, DataConverter};
+use crate::text::DataConverter;
 use crate::tree::{Tree, split_extension};
-use crate::{Error, languages, programs, refuse, some_of};
+use crate::{Error, data_encoding, languages, programs, refuse, some_of};
 
 pub const FOLDER: &str = "include/";
 
@@ -116,26 +117,30 @@ fn too_large(files: &Files) -> Error {
     Error::TooLarge(format!("{paths} may have {BYTES_MAX} bytes together; put large data into the cases"))
 }
 
-/// Checks and stores the files.
+/// Checks and stores the files. `named` is the encoding of the data files that aren't UTF-8.
 pub fn read(
     tree: &Tree,
     draft: &Draft,
     keeps_bytes: bool,
+    named: Option<Encoding>,
     spool: &mut Spool,
 ) -> Result<BTreeMap<String, Included<FileHash>>, Error> {
     let mut stored = BTreeMap::new();
     for (language, included) in &draft.included {
         check_size(tree, &included.files)?;
         included.validate().map_err(|error| Error::Refused(error.to_string()))?;
-        let mut named = draft.named_files.input.iter().chain(&draft.named_files.output);
-        if let Some(name) = named.find(|name| included.files.contains_key(*name)) {
+        let mut taken = draft.named_files.input.iter().chain(&draft.named_files.output);
+        if let Some(name) = taken.find(|name| included.files.contains_key(*name)) {
             refuse!("{}", InvalidIncluded::Taken(name.clone()));
         }
         let mut hashes = BTreeMap::new();
         let mut total = 0;
         for path in included.files.values() {
-            let bytes = tree.exact_bytes(path, BYTES_MAX as usize)?;
-            let bytes = if keeps_bytes || is_jar(path) { bytes } else { converted(path, bytes) };
+            let bytes = if keeps_bytes || is_jar(path) {
+                tree.exact_bytes(path, BYTES_MAX as usize)?
+            } else {
+                converted(tree, path, named)?
+            };
             total += bytes.len() as u64;
             hashes.insert(path, spool.add(bytes)?);
         }
@@ -148,12 +153,14 @@ pub fn read(
 }
 
 /// Sources are converted like checkers, and other text like test data. Any other file may be binary.
-fn converted(path: &str, bytes: Vec<u8>) -> Vec<u8> {
+fn converted(tree: &Tree, path: &str, named: Option<Encoding>) -> Result<Vec<u8>, Error> {
     if is_code(path) {
-        return text::decode(&bytes).into_bytes();
+        return Ok(tree.text(path, BYTES_MAX as usize)?.into_bytes());
     }
-    let text = DataConverter::for_file(&bytes).map(|mut converter| converter.convert(&bytes, true).into_owned());
-    text.filter(|text| str::from_utf8(text).is_ok()).unwrap_or(bytes)
+    let bytes = tree.exact_bytes(path, BYTES_MAX as usize)?;
+    let converter = DataConverter::for_file(&bytes, data_encoding::code_page(tree, path, named)?);
+    let text = converter.map(|mut converter| converter.convert(&bytes, true).into_owned());
+    Ok(text.filter(|text| str::from_utf8(text).is_ok()).unwrap_or(bytes))
 }
 
 fn is_code(path: &str) -> bool {

@@ -13,7 +13,9 @@ use crate::{Error, refuse, some_of};
 pub fn check(tree: &Tree, draft: &Draft, warnings: &mut Vec<String>) -> Result<(), Error> {
     for (language, one) in &draft.included {
         let paths = || one.files.values().map(String::as_str).filter(|path| super::is_code(path));
-        let texts = paths().map(|path| tree.text(path, BYTES_MAX as usize)).collect::<Result<Vec<_>, _>>()?;
+        let texts = paths()
+            .map(|path| tree.source(path, BYTES_MAX as usize).map(|source| source.normalized()))
+            .collect::<Result<Vec<_>, _>>()?;
         if !reads_second_argument(language, &tokenizer::code(language, &texts.join("\n"))) {
             continue;
         }

@@ -26,7 +26,7 @@ pub fn find<'a>(tree: &'a Tree, language: &str, files: &Files) -> Result<Option<
     let Some((_, driver)) = scripts().find(|(name, _)| drivers::is_named_main(name)) else { return Ok(None) };
     let mut text = String::new();
     for (_, path) in scripts() {
-        text += &tree.text(path, BYTES_MAX as usize)?;
+        text += &tree.source(path, BYTES_MAX as usize)?.normalized();
         text.push('\n');
     }
     let modules = if language == "javascript" { Vec::new() } else { python_modules(&text) };

@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::Write;
+use std::time::SystemTime;
 
-use flate2::Compression;
 use judge_relay_judging::languages::extension_of;
 use judge_relay_judging::problem::stored::{LANGUAGE_CHARACTERS_MAX, OPTIONS_BYTES_MAX};
 use judge_relay_judging::problem::{
@@ -21,7 +21,7 @@ use crate::judging::{After, Jury, Way};
 use crate::programs::Source;
 use crate::solutions::{self, Candidate};
 use crate::tree::{Tree, split_extension, split_folder, unreadable};
-use crate::{Error, Input, check_case_count, included, languages, refuse, some_of};
+use crate::{Error, check_case_count, included, languages, refuse, some_of};
 
 pub const SETTINGS: &str = "judge-relay.json";
 const SETTINGS_BYTES_MAX: usize = 4 << 20;
@@ -34,22 +34,21 @@ struct Settings {
     details: Details,
 }
 
-/// Writes the zip. `data` is the version's flat zip, and `sources` has its other files.
+/// Writes the zip. `data` is the version's flat zip, and `sources` has its other files. They all get the date
+/// `uploaded_at`, so that every download of a version is the same.
 pub fn write_zip(
     definition: &Definition,
     details: &Details,
     data: File,
     sources: &BTreeMap<FileHash, Vec<u8>>,
+    uploaded_at: SystemTime,
     out: impl Write,
 ) -> Result<(), Error> {
-    let mut packer = Packer::new(out, Compression::default(), true);
+    let mut packer = Packer::for_people(out, uploaded_at);
     let details = Details { options: None, stated: BTreeMap::new(), ..details.clone() };
     let settings = Settings { definition: definition.clone(), details };
     packer.add(SETTINGS, format!("{:#}\n", serde_json::json!(settings)).as_bytes(), SETTINGS)?;
-    let data = Tree::open(Input::Uploaded(data))?;
-    for name in (0..definition.cases.len()).flat_map(|index| <[String; 2]>::from(case_files(index))) {
-        packer.add(&name, data.reader(&name)?, &format!("cases/{name}"))?;
-    }
+    packer.copy_all(data, "cases")?;
     let programs = programs(definition).into_iter().map(|(path, program)| (path, program.source));
     let included = definition.included_files().map(|(path, hash)| (format!("{}{path}", included::FOLDER), hash));
     let further = definition.solutions.iter().enumerate().flat_map(|(index, solution)| {
@@ -113,7 +112,6 @@ pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
         included: included_files(tree, &definition, options)?,
         include_in_runs: details.include_in_runs,
         has_full_feedback: details.has_full_feedback,
-        has_samples_first: details.has_samples_first,
         checker_points: definition.checker_points,
         case_arguments: definition.case_arguments,
         passes: definition.passes,
@@ -121,6 +119,7 @@ pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
         defines_eval: definition.defines_eval,
         named_files: definition.named_files,
         groups: definition.groups,
+        score_mode: Some(details.score_mode),
         is_open: details.is_open,
         is_download: true,
         omits_online_judge: !details.online_judge,
@@ -221,13 +220,15 @@ fn candidate(index: usize, solution: &Solution) -> Candidate {
     let name = solution.path.clone();
     let label = solution.label;
     let source = solution_source(index, solution);
+    let expectation = solution.expectation.clone();
     match solution.files.clone() {
-        None => Candidate::Labelled { name, label, source, language: None },
+        None => Candidate::Labelled { name, label, source, language: None, expectation },
         Some(files) => Candidate::Folder {
             name,
             label,
             folder: solution_stem(index, solution) + "/",
             stored: Some((source, files)),
+            expectation,
         },
     }
 }

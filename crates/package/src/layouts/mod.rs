@@ -57,11 +57,11 @@ fn read_as(all: &Tree, layout: Layout, context: Context<'_>) -> Result<(Package,
         Layout::Polygon => polygon::read(&tree, context.given)?,
         Layout::Hydro => Draft { name: hydro::title(all, folder), ..hydro::read(&tree, context, &mut warnings)? },
         Layout::Cms => cms::read(&tree, context, &mut warnings)?,
-        Layout::Ioi => ioi::read(&tree, options, &mut warnings)?,
+        Layout::Ioi => ioi::read(&tree, context, &mut warnings)?,
     };
     let findings = unread::in_package(&tree, layout, &draft, options, &mut warnings);
     unread::report(findings, context.given.states_judging(), &mut warnings)?;
-    warnings.extend(unread::cases(all, folder, layout, &draft));
+    warnings.extend(unread::cases(all, folder, layout, &draft)?);
     Ok((complete(&tree, draft, context, warnings)?, origin))
 }
 

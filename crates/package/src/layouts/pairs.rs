@@ -35,23 +35,24 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     let options = &options;
     unread::check_interactor(tree, context)?;
     let is_meant = context.given.states_judging() || context.given.layout.is_some();
-    unread::report(unread::beside_pairs(tree, options), is_meant, warnings)?;
+    unread::report(unread::beside_pairs(tree, options, context.given), is_meant, warnings)?;
     tree.check_links(|_| true)?;
     let cases = find(tree)?;
-    unread::check_points_in_names(&cases, options)?;
+    unread::check_points_in_names(&cases, context.given)?;
     let used: BTreeSet<&str> =
         cases.iter().flat_map(|case| case.answer.iter().chain([&case.input])).map(String::as_str).collect();
     let has_program = options.checker.is_some() || options.interactor.is_some();
     let is_of_program = |path: &str| {
         unread::is_in_options(path, options) || (has_program && programs::HEADERS.contains(&split_extension(path).1))
     };
-    let unused = some_of(paths(tree).filter(|path| !used.contains(path) && !is_of_program(path)));
+    let unused: Vec<&str> = paths(tree).filter(|path| !used.contains(path) && !is_of_program(path)).collect();
+    unread::report(lost_files(tree, &cases, &unused), context.given.layout.is_some(), warnings)?;
+    let unused = some_of(unused);
     if !unused.is_empty() {
-        warnings.push(format!("these files are not used: {unused}; limits and a checker are given as options"));
-    }
-    if paths(tree).any(|path| path.starts_with(included::FOLDER) && !is_of_program(path)) {
-        let warning = "submissions get only the files in include/default/ and in folders such as include/python/";
-        warnings.push(warning.to_owned());
+        warnings.push(format!(
+            "these files are not used: {unused}; limits and a checker are given as options, and model solutions belong \
+             in submissions/accepted/"
+        ));
     }
     let mut draft = Draft {
         cases,
@@ -60,12 +61,31 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         solutions: solutions::in_folders(tree)?,
         included: included::in_folder(tree, included::is_for_built_in_language, options, warnings)?,
         include_in_runs: true,
-        has_samples_first: true,
         is_pairs: true,
         ..Draft::default()
     };
-    draft.sort_samples(context)?;
+    draft.sort_samples(options)?;
     Ok(draft)
+}
+
+/// The findings about unused files that were meant as a case, or meant for the submissions.
+fn lost_files(tree: &Tree, cases: &[Case], unused: &[&str]) -> Vec<String> {
+    let those = |is_lost: &dyn Fn(&str) -> bool| some_of(unused.iter().copied().filter(|path| is_lost(path)));
+    let mut findings = Vec::from_iter(unread::misnamed_cases(tree, unused.iter().copied()));
+    let shapes: BTreeSet<String> = cases.iter().filter_map(|case| case.answer.as_deref()).map(shape).collect();
+    let is_numbered = |path: &str| split_folder(path).1.contains(|c: char| c.is_ascii_digit());
+    let lone_answers = those(&|path| is_numbered(path) && shapes.contains(&shape(path)));
+    if !lone_answers.is_empty() {
+        findings.push(unread::missing_inputs(&lone_answers));
+    }
+    let misplaced = those(&|path| path.starts_with(included::FOLDER) && !path.ends_with("/testlib.h"));
+    if !misplaced.is_empty() {
+        findings.push(format!(
+            "submissions wouldn't get {misplaced}; move each file to include/default/, or to a folder such as \
+             include/python/"
+        ));
+    }
+    findings
 }
 
 pub fn paths(tree: &Tree) -> impl Iterator<Item = &str> {
@@ -110,7 +130,9 @@ pub fn find(tree: &Tree) -> Result<Vec<Case>, Error> {
     }
     if !others.is_empty() {
         let inputs = some_of(others);
-        refuse!("the answer is missing for {inputs}; add a file such as 1.out or 1.ans for 1.in, which may be empty");
+        refuse!(
+            "the answer is missing for {inputs}; add a file of the same name with .out or .ans, which may be empty"
+        );
     }
     if cases.is_empty() {
         let found = if tree.has_below("") { some_of(tree.below("")) } else { "no file".to_owned() };

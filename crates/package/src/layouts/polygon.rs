@@ -180,6 +180,6 @@ fn solution(tree: &Tree, solution: &Element) -> Option<Candidate> {
     Some(match tree.find(&written) {
         _ if is_python_2(source) => Candidate::skipped(name, "it is Python 2"),
         None => Candidate::skipped(name, "its file is missing"),
-        Some(path) => Candidate::Labelled { name, label, source: Source::at(path), language },
+        Some(path) => Candidate::Labelled { name, label, source: Source::at(path), language, expectation: None },
     })
 }

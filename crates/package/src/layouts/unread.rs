@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use judge_relay_judging::job::Feature;
 use judge_relay_judging::problem::{Convention, Layout, UploadOptions};
 use serde_json::Value;
 
@@ -32,14 +31,42 @@ pub fn report(findings: Vec<String>, is_meant: bool, warnings: &mut Vec<String>)
     Ok(())
 }
 
-pub fn beside_pairs(tree: &Tree, options: &UploadOptions) -> Vec<String> {
+pub fn beside_pairs(tree: &Tree, options: &UploadOptions, given: &UploadOptions) -> Vec<String> {
     let advice = if options.layout.is_some() { "" } else { AS_PAIRS };
-    let is_replaced = |path: &&str| path.ends_with(".timelimit") && options.time_limit_ms.is_some();
+    let is_replaced = |path: &&str| path.ends_with(".timelimit") && given.time_limit_ms.is_some();
     let paths = || pairs::paths(tree).filter(|path| !is_replaced(path));
     let settings = paths().filter_map(|path| foreign_settings(tree, path).or_else(|| named_file(path)));
-    let programs = paths().filter_map(|path| unused_program(path, options));
+    let programs =
+        paths().filter_map(|path| unused_program(path, options).or_else(|| unused_source(tree, path, options)));
     let findings = settings.chain(programs).take(FINDINGS_MAX).map(|finding| finding + advice);
     findings.chain(missing_program(tree, options)).collect()
+}
+
+/// A checker or interactor whose own name doesn't say what it is.
+fn unused_source(tree: &Tree, path: &str, options: &UploadOptions) -> Option<String> {
+    if !programs::is_source(path) || is_in_options(path, options) {
+        None
+    } else if tree.head(path).contains("registerInteraction(") {
+        Some(unnamed_interactor(path))
+    } else {
+        is_checker(tree, path).then(|| unnamed_checker(path))
+    }
+}
+
+/// A finding if an editor or a compressor has added an extension to a case's file. Next to the real file, it's a copy.
+pub fn misnamed_cases<'a>(tree: &Tree, paths: impl Iterator<Item = &'a str>) -> Option<String> {
+    let paths = some_of(paths.filter(|path| {
+        let (meant, added) = split_extension(path);
+        let is_added = matches!(added, "txt" | "rtf" | "7z" | "bz2" | "gz" | "xz" | "zip" | "zst");
+        is_added && matches!(split_extension(meant).1, "in" | "ans") && !tree.has(meant)
+    }));
+    (!paths.is_empty()).then(|| {
+        format!("these files look like cases, but their names must end in .in or .ans: {paths}; rename or unpack them")
+    })
+}
+
+pub fn missing_inputs(answers: &str) -> String {
+    format!("the input is missing for {answers}; add or generate it, because wrong programs could pass without it")
 }
 
 /// Refuses an interactor beside an unused checker. Such an interactor often only records, and so accepts every program.
@@ -64,7 +91,7 @@ pub fn lone_checker<'a>(tree: &'a Tree, context: Context<'_>) -> Option<&'a str>
     let is_decided = options.layout.is_some() || options.checker.is_some() || given.comparison.is_some();
     let cannot_follow = options.ignore_interactor_file == Some(true)
         || options.convention == Some(Convention::Icpc)
-        || (options.interactor.is_some() && context.lacks(Feature::Testlib));
+        || (options.interactor.is_some() && context.destination.is_heng);
     if is_decided || cannot_follow || pairs::paths(tree).any(|path| settings_format(tree, path).is_some()) {
         return None;
     }
@@ -91,8 +118,9 @@ pub fn is_skipped(path: &str) -> bool {
     SKIPPED_FOLDERS.split_whitespace().any(|start| path.starts_with(start)) && path.contains('/')
 }
 
-/// A warning of the pairs that a package does not use, also of those outside its `folder`.
-pub fn cases(all: &Tree, folder: &str, layout: Layout, draft: &Draft) -> Option<String> {
+/// Warns about the pairs that a package does not use, also about those outside its `folder`. Rejects it if they're
+/// clearly its secret cases.
+pub fn cases(all: &Tree, folder: &str, layout: Layout, draft: &Draft) -> Result<Option<String>, Error> {
     let used: BTreeSet<&str> = draft.cases.iter().map(|case| &*case.input).collect();
     let is_known = |path: &str| {
         // The draft has only one of the cases that several groups repeat.
@@ -103,8 +131,20 @@ pub fn cases(all: &Tree, folder: &str, layout: Layout, draft: &Draft) -> Option<
         used.contains(path) || is_skipped(path) || is_of_ioi || (is_of_icpc && path.ends_with(".in"))
     };
     let others = all.below("").filter(|path| !path.strip_prefix(folder).is_some_and(is_known) && !is_skipped(path));
-    let inputs = some_of(others.filter(|path| pairs::has_answer(all, path)));
-    (!inputs.is_empty()).then(|| format!("these files look like cases, but the package does not use them: {inputs}"))
+    let inputs: Vec<&str> = others.filter(|path| pairs::has_answer(all, path)).collect();
+    let secret_folder = if draft.cases.iter().all(|case| case.is_sample) { "data/" } else { "data/secret/" };
+    let is_secret = |path: &&str| path.strip_prefix(folder).is_some_and(|inner| inner.starts_with(secret_folder));
+    let belongs_to_case = |path: &&str| all.has(&format!("{}.in", split_extension(path).0)) && !path.ends_with(".in");
+    let lost = some_of(inputs.iter().copied().filter(|path| is_secret(path) && !belongs_to_case(path)));
+    if layout == Layout::Icpc && !lost.is_empty() {
+        refuse!(
+            "these files look like secret cases, but only .in and .ans files in data/secret are: {lost}; move or \
+             rename them"
+        );
+    }
+    let inputs = some_of(inputs);
+    Ok((!inputs.is_empty())
+        .then(|| format!("these files look like cases, but the package does not use them: {inputs}")))
 }
 
 /// The programs in a package that is judged without any. If it has settings, its own judge ignores those in subfolders
@@ -173,7 +213,7 @@ pub fn in_package(
 
 pub fn is_in_options(path: &str, options: &UploadOptions) -> bool {
     let name = split_folder(path).1.to_lowercase();
-    options.checker.iter().chain(&options.interactor).any(|written| written.to_lowercase().ends_with(&name))
+    options.checker.iter().chain(&options.interactor).any(|written| split_folder(written).1.to_lowercase() == name)
 }
 
 fn foreign_settings(tree: &Tree, path: &str) -> Option<String> {
@@ -255,20 +295,22 @@ fn unused_program(path: &str, options: &UploadOptions) -> Option<String> {
     let name = split_folder(path).1.to_lowercase();
     let (stem, extension) = split_extension(&name);
     // Beside a checker of the options, a binary is its compiled copy.
-    let is_binary = matches!(extension, "" | "exe") && !options.states_judging();
+    let is_binary = matches!(extension, "" | "exe") && options.checker.is_none() && options.interactor.is_none();
     if !(programs::is_source(path) || is_binary) || is_in_options(path, options) {
         return None;
     }
     match stem {
         _ if is_name_of_checker(stem) => Some(unnamed_checker(path)),
-        "interactor" | "interact" => {
-            Some(format!("{path} looks like an interactor, but the option interactor does not name it"))
-        }
+        "interactor" | "interact" => Some(unnamed_interactor(path)),
         "grader" | "implementer" | "manager" => {
             Some(format!("{path} looks like a grader; a driver belongs into a folder such as include/cpp/"))
         }
         _ => None,
     }
+}
+
+fn unnamed_interactor(path: &str) -> String {
+    format!("{path} looks like an interactor, but the option interactor does not name it")
 }
 
 fn unnamed_checker(path: &str) -> String {

@@ -6,20 +6,22 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+use judge_relay_judging::encoding::Encoding;
 use rawzip::extra_fields::ExtraFieldId;
 use rawzip::{CompressionMethod, FileReader, ZipArchive, ZipArchiveEntryWayfinder, ZipFileHeaderRecord};
 
-use super::{ENTRIES_MAX, PATH_BYTES_MAX, is_hidden, unreadable};
+use super::{ENTRIES_MAX, PATH_BYTES_MAX, is_hidden, names, unreadable};
 use crate::{Error, Input, refuse};
 
+pub const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
 /// The first bytes of the archives that are not zips.
 const OTHER_ARCHIVES: [(&[u8], &str); 5] =
-    [(b"Rar!", "RAR"), (b"7z\xbc\xaf", "7z"), (b"\x1f\x8b", "gzip"), (b"\xfd7zXZ", "xz"), (b"BZh", "bzip2")];
+    [(b"Rar!", "RAR"), (b"7z\xbc\xaf", "7z"), (GZIP_MAGIC, "gzip"), (b"\xfd7zXZ", "xz"), (b"BZh", "bzip2")];
 
 pub enum Entry {
     File(Content),
     /// A symbolic link, with its target.
-    Link(String),
+    Link(Vec<u8>),
     /// A symbolic link, whose content is its target.
     ZippedLink(Content),
 }
@@ -37,6 +39,11 @@ pub enum FileLocation {
     /// A link that cannot be followed, with the message for whoever needs it.
     BrokenLink(Rc<str>),
     Disk(Rc<Path>),
+    /// An uncompressed range of a larger file.
+    Part {
+        file: Rc<File>,
+        offset: u64,
+    },
     Zip {
         wayfinder: ZipArchiveEntryWayfinder,
         method: CompressionMethod,
@@ -45,52 +52,48 @@ pub enum FileLocation {
 }
 
 /// An entry whose name is not yet decoded.
-struct Raw {
-    name: Vec<u8>,
-    is_marked_utf_8: bool,
-    entry: Entry,
+pub struct Raw {
+    pub name: Vec<u8>,
+    pub is_marked_utf_8: bool,
+    pub entry: Entry,
 }
 
 type Zip = ZipArchive<FileReader>;
-type Listing = (Option<Zip>, Vec<(String, Entry)>);
 
-pub fn list(input: Input) -> Result<Listing, Error> {
-    list_with(input, |_| None)
+pub struct Listing {
+    pub zip: Option<Zip>,
+    pub entries: Vec<(String, Entry)>,
+    /// The first name that can't be decoded, as [`names::escaped`] spells it.
+    pub unreadable_name: Option<String>,
 }
 
-/// If a name is not UTF-8, `read_names` gets all that are not marked as UTF-8. It returns their texts, or `None` for
-/// the usual guess.
-pub fn list_with(input: Input, read_names: impl FnOnce(&[&[u8]]) -> Option<Vec<String>>) -> Result<Listing, Error> {
+/// `encoding` is that of the names, unless they're UTF-8.
+pub fn list(input: Input, encoding: Option<Encoding>) -> Result<Listing, Error> {
     let (zip, raw) = match input {
         Input::Local(path) if path.is_dir() => (None, list_folder(&path)?),
         Input::Local(path) => list_zip(File::open(&path).map_err(|error| unreadable(path.display(), error))?)?,
         Input::Uploaded(file) => list_zip(file)?,
     };
+    Ok(with_decoded_names(zip, raw, encoding))
+}
+
+pub fn with_decoded_names(zip: Option<Zip>, raw: Vec<Raw>, encoding: Option<Encoding>) -> Listing {
     // Some names in GBK are valid UTF-8 too, so all names decide together.
-    let unmarked = Vec::from_iter(raw.iter().filter(|one| !one.is_marked_utf_8).map(|one| &one.name[..]));
-    let mut guessed = Vec::new().into_iter();
-    if unmarked.iter().any(|name| str::from_utf8(name).is_err()) {
-        let usual_guess = || unmarked.iter().map(|name| from_gbk(name)).collect();
-        guessed = read_names(&unmarked).unwrap_or_else(usual_guess).into_iter();
+    let has_code_page = raw.iter().any(|one| !one.is_marked_utf_8 && str::from_utf8(&one.name).is_err());
+    let mut unreadable_name = None;
+    let mut entries = Vec::new();
+    for Raw { name, is_marked_utf_8, entry } in raw {
+        let as_utf_8 = str::from_utf8(&name).ok().filter(|text| text.is_ascii() || is_marked_utf_8 || !has_code_page);
+        let text = as_utf_8.map(str::to_owned).or_else(|| names::decode(&name, encoding));
+        if text.is_none() {
+            unreadable_name.get_or_insert_with(|| names::escaped(&name));
+        }
+        entries.push((text.unwrap_or_else(|| names::escaped(&name)), entry));
     }
-    let decoded = |Raw { name, is_marked_utf_8, entry }| {
-        let guess = if is_marked_utf_8 { None } else { guessed.next() };
-        (guess.unwrap_or_else(|| name_of(&name)), entry)
-    };
-    Ok((zip, raw.into_iter().map(decoded).collect()))
+    Listing { zip, entries, unreadable_name }
 }
 
-pub fn name_of(bytes: &[u8]) -> String {
-    str::from_utf8(bytes).map_or_else(|_| from_gbk(bytes), str::to_owned)
-}
-
-/// A name that is not GBK either is read as Western European, which keeps different names different.
-fn from_gbk(bytes: &[u8]) -> String {
-    let gbk = encoding_rs::GBK.decode_without_bom_handling_and_without_replacement(bytes);
-    gbk.unwrap_or_else(|| encoding_rs::WINDOWS_1252.decode_without_bom_handling(bytes).0).into_owned()
-}
-
-fn check_limits(count: usize, name: &[u8]) -> Result<(), Error> {
+pub fn check_limits(count: usize, name: &[u8]) -> Result<(), Error> {
     if count > ENTRIES_MAX {
         let advice = "leave out what judging does not need";
         return Err(Error::TooLarge(format!("there are more than {ENTRIES_MAX} files and folders; {advice}")));
@@ -172,7 +175,7 @@ fn list_folder(top: &Path) -> Result<Vec<Raw>, Error> {
                 folders.push(path);
                 continue;
             } else if metadata.is_symlink() {
-                Entry::Link(name_of(fs::read_link(found.path()).map_err(failed)?.as_os_str().as_bytes()))
+                Entry::Link(fs::read_link(found.path()).map_err(failed)?.as_os_str().as_bytes().to_vec())
             } else if metadata.is_file() {
                 Entry::File(Content {
                     location: FileLocation::Disk(found.path().into()),

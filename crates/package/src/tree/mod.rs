@@ -4,23 +4,27 @@
 //! gone, and links are resolved. A path is only a key: nothing is ever written to it.
 
 mod links;
-mod listing;
+pub mod listing;
+mod names;
+pub mod tar_listing;
 pub mod text_links;
 pub mod unpack;
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::fs::File;
-use std::io::Read;
+use std::io::{Read, Seek, SeekFrom};
 use std::ops::Bound;
 use std::rc::Rc;
 
 use flate2::read::DeflateDecoder;
+use judge_relay_judging::encoding::Encoding;
 use rawzip::{CompressionMethod, FileReader, ZipArchive};
 use unicode_normalization::UnicodeNormalization;
 
-use self::listing::{Content, Entry, FileLocation};
-use crate::{Error, Input, refuse, text};
+use self::listing::{Content, Entry, FileLocation, Listing};
+use crate::source_text::SourceText;
+use crate::{Error, Input, refuse};
 
 /// The most files and folders, counting those that a link to a folder repeats.
 const ENTRIES_MAX: usize = 20_000;
@@ -42,21 +46,27 @@ pub struct Tree {
     pub top: String,
     /// Whether options may name other files of this machine.
     pub is_local: bool,
+    /// The encoding of the names and texts that aren't UTF-8.
+    pub encoding: Option<Encoding>,
 }
 
 impl Tree {
-    pub fn open(input: Input) -> Result<Tree, Error> {
+    pub fn open(input: Input, encoding: Option<Encoding>) -> Result<Tree, Error> {
         let is_local = matches!(input, Input::Local(_));
-        let (zip, listed) = listing::list(input)?;
+        Ok(Tree { is_local, ..Tree::of(listing::list(input, encoding)?, encoding)? })
+    }
+
+    pub fn of(Listing { zip, entries, .. }: Listing, encoding: Option<Encoding>) -> Result<Tree, Error> {
         let mut tree = Tree {
             zip: zip.map(Rc::new),
             files: BTreeMap::new(),
             extensions: Rc::default(),
             top: String::new(),
-            is_local,
+            is_local: false,
+            encoding,
         };
         let (mut files, mut links) = (BTreeMap::new(), BTreeMap::new());
-        for (name, entry) in listed {
+        for (name, entry) in entries {
             let Some(path) = clean(&name)? else { continue };
             if files.contains_key(&path) || links.contains_key(&path) {
                 refuse!("{path} is there twice; keep one");
@@ -67,8 +77,13 @@ impl Tree {
                     continue;
                 }
                 Entry::Link(target) => target,
-                Entry::ZippedLink(content) => listing::name_of(&tree.bytes(&path, &content, PATH_BYTES_MAX)?),
+                Entry::ZippedLink(content) => tree.bytes(&path, &content, PATH_BYTES_MAX)?,
             };
+            let target = str::from_utf8(&target)
+                .ok()
+                .map(str::to_owned)
+                .or_else(|| names::decode(&target, encoding))
+                .unwrap_or_else(|| names::escaped(&target));
             links.insert(path, target.nfc().collect());
         }
         for (path, content) in links::resolve(files, &links)? {
@@ -114,6 +129,7 @@ impl Tree {
             extensions: Rc::clone(&self.extensions),
             top: self.top.clone(),
             is_local: self.is_local,
+            encoding: self.encoding,
         }
     }
 
@@ -150,7 +166,7 @@ impl Tree {
     pub fn head(&self, path: &str) -> String {
         let mut bytes = Vec::new();
         match self.reader(path).map(|reader| reader.take(HEAD_BYTES).read_to_end(&mut bytes)) {
-            Ok(Ok(_)) => encoding_rs::UTF_8.decode(&bytes).0.into_owned(),
+            Ok(Ok(_)) => Encoding::of(&bytes, None).decode_lossy(&bytes).0,
             _ => String::new(),
         }
     }
@@ -214,9 +230,14 @@ impl Tree {
         reader_of(self.zip.as_deref(), path, self.content(path)?)
     }
 
-    /// The whole of a small text file.
+    /// The whole of a small source or settings file. Only its comments may have invalid bytes.
     pub fn text(&self, path: &str, bytes_max: usize) -> Result<String, Error> {
-        Ok(text::decode(&self.bytes(path, self.content(path)?, bytes_max)?))
+        Ok(self.source(path, bytes_max)?.check()?.normalized())
+    }
+
+    /// The same, for a caller that can cope with invalid bytes.
+    pub fn source(&self, path: &str, bytes_max: usize) -> Result<SourceText, Error> {
+        Ok(SourceText::decode(path, &self.exact_bytes(path, bytes_max)?, self.encoding))
     }
 
     fn content(&self, path: &str) -> Result<&Content, Error> {
@@ -244,6 +265,11 @@ fn reader_of<'a>(
         (FileLocation::BrokenLink(message), _) => refuse!("{message}"),
         (FileLocation::Disk(file), _) => {
             Ok(Box::new(File::open(file).map_err(|error| unreadable(path, error))?.take(content.size)))
+        }
+        (FileLocation::Part { file, offset }, _) => {
+            let mut file = file.try_clone()?;
+            file.seek(SeekFrom::Start(*offset))?;
+            Ok(Box::new(file.take(content.size)))
         }
         (FileLocation::Zip { is_encrypted: true, .. }, _) => {
             refuse!("{path} is encrypted; make the zip without a password")
@@ -294,12 +320,6 @@ pub fn common_folder<'a>(paths: impl Iterator<Item = &'a str>) -> &'a str {
 fn below<'a, T>(map: &'a BTreeMap<String, T>, folder: &str) -> impl Iterator<Item = (&'a String, &'a T)> {
     let from = map.range::<str, _>((Bound::Included(folder), Bound::Unbounded));
     from.take_while(move |(path, _)| path.starts_with(folder))
-}
-
-/// The names in a zip as they are written, also those of folders and hidden files.
-pub fn entry_names(input: Input) -> Result<Vec<String>, Error> {
-    let (_, entries) = listing::list(input)?;
-    Ok(entries.into_iter().map(|(name, _)| name).collect())
 }
 
 /// What file managers and version control leave behind. `.timelimit` is DOMjudge's, however it is spelt.

@@ -4,20 +4,25 @@ use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use super::listing::{self, Entry};
+use judge_relay_judging::encoding::Encoding;
+
+use super::listing::{self, Entry, Listing};
 use super::{ENTRIES_MAX, reader_of};
 use crate::{Error, Input, refuse};
 
 /// Creates only plain files and their folders, and only below `folder`, which must be empty. `needed_bytes`
-/// says after how many bytes the file of a name is cut off. `read_names` may decode the names if they are not UTF-8.
+/// says after how many bytes the file of a name is cut off. `encoding` is that of the names, unless they're UTF-8.
 pub fn unpack(
     zip: Input,
     folder: &Path,
     bytes_max: u64,
     needed_bytes: fn(&str) -> u64,
-    read_names: impl FnOnce(&[&[u8]]) -> Option<Vec<String>>,
+    encoding: Option<Encoding>,
 ) -> Result<(), Error> {
-    let (zip, entries) = listing::list_with(zip, read_names)?;
+    let Listing { zip, entries, unreadable_name } = listing::list(zip, encoding)?;
+    if let Some(name) = unreadable_name {
+        return Err(Error::UnreadableName(name));
+    }
     let mut files = Vec::new();
     let mut bytes: u64 = 0;
     for (name, entry) in entries.iter().filter(|(name, _)| !name.ends_with(['/', '\\'])) {

@@ -47,7 +47,7 @@ pub struct Response {
     pub retry_after: Option<Duration>,
     /// The code in its header, if the judge sends one.
     pub refusal: Option<RefusalCode>,
-    /// What a deferred job lacks. A judger of 0.8.0 does not say.
+    /// What a deferred job lacks.
     pub missing: Option<Missing>,
 }
 

@@ -54,7 +54,7 @@ impl FailedChecker {
     }
 }
 
-/// One system error.
+/// One system error that may be the judgers' fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JudgeFailure {
     /// Its attempt.
@@ -62,8 +62,6 @@ pub struct JudgeFailure {
     pub submission: SubmissionId,
     /// Identifies the tenant and problem.
     pub problem: Uuid,
-    /// The judger ran, and the problem's checker or interactor failed.
-    pub is_checker: bool,
     /// When it was applied.
     pub at: Time,
 }
@@ -119,11 +117,10 @@ impl Failures {
         is_recent(self.widespread_at, WINDOW, now)
     }
 
-    /// A broken checker and an unrelated error elsewhere are two causes, so only errors of one kind are compared.
     fn spans_problems(&self, new: &JudgeFailure, threshold: usize) -> bool {
-        let alike = || self.recent.iter().map(|(failure, _)| failure).filter(|old| old.is_checker == new.is_checker);
-        let submissions: HashSet<_> = alike().chain([new]).map(|failure| failure.submission).collect();
-        submissions.len() >= threshold && alike().any(|old| old.problem != new.problem)
+        let earlier = || self.recent.iter().map(|(failure, _)| failure);
+        let submissions: HashSet<_> = earlier().chain([new]).map(|failure| failure.submission).collect();
+        submissions.len() >= threshold && earlier().any(|old| old.problem != new.problem)
     }
 
     fn remember(&mut self, failure: JudgeFailure, is_counted: bool, threshold: usize) {
@@ -155,27 +152,24 @@ impl ControllerModel {
     /// at least `threshold` submissions.
     ///
     /// `parks_unproven`: it would park its submission although nothing at all was judged during its retries. Where only
-    /// one problem is active, that is the only sign of broken judgers. The same holds for failures of checkers, which
-    /// problems may share.
+    /// one problem is active, that is the only sign of broken judgers.
     pub fn system_error(&mut self, failure: JudgeFailure, parks_unproven: bool, threshold: usize) -> bool {
         let (failures, now) = (&mut self.failures, failure.at);
         failures.forget_old(now);
         if failures.consecutive.len() < threshold && !failures.consecutive.contains(&failure.submission) {
             failures.consecutive.push(failure.submission);
         }
-        let spans_problems = failures.spans_problems(&failure, threshold);
-        let is_widespread = spans_problems && !failure.is_checker;
+        let is_widespread = failures.spans_problems(&failure, threshold);
         if is_widespread {
             failures.widespread_at = Some(now);
             for (old, is_counted) in &mut failures.recent {
-                if !old.is_checker && std::mem::take(is_counted) {
+                if std::mem::take(is_counted) {
                     failures.to_refund.push(old.judge_id);
                 }
             }
         }
-        let all_fail = spans_problems && !is_recent(failures.verdict_at, WORKING, now);
-        let nothing_works = if failure.is_checker { all_fail && parks_unproven } else { all_fail || parks_unproven };
-        if nothing_works && failures.consecutive.len() >= threshold {
+        let all_fail = is_widespread && !is_recent(failures.verdict_at, WORKING, now);
+        if (all_fail || parks_unproven) && failures.consecutive.len() >= threshold {
             let cause = "every job ends in a system error. Check the workers and their access to test data";
             self.judging.begin(RequestFault::new(Availability::Failing, cause), now);
         }

@@ -142,7 +142,7 @@ pub struct ControllerModel {
     /// How many jobs the workers take at once.
     #[serde(rename = "places")]
     pub slots: SlotEstimate,
-    /// The cap of the replica that last had a callback. Only the status reads it.
+    /// The cap of the replica that last had a callback. The status and the check of reserves read it.
     pub cap: Option<usize>,
     /// The check request gets this status although jobs are accepted, so it is no fault. A proxy may replace error answers.
     pub harmless_status: Option<u16>,

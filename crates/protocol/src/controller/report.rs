@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use judge_relay_judging::job::Feature;
 use judge_relay_judging::languages::KnownLanguage;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -16,7 +15,7 @@ use super::starts::{Starts, Succession};
 use super::{Time, elapsed, is_recent};
 use crate::flow::faults::failing_languages;
 use crate::flow::waiting_jobs::WaitingJobs;
-use crate::judger_status::{JudgerStatus, KIND, SandboxStatus, ServiceProbe};
+use crate::judger_status::{JudgerStatus, KIND, LanguageHealth, SandboxStatus, ServiceProbe};
 use crate::link::FailingTransfer;
 
 /// An older report decides nothing and is not shown.
@@ -68,6 +67,9 @@ pub struct SystemStatus {
     pile_since: Option<Time>,
     /// Empty for heng-controller.
     pub languages: Vec<KnownLanguage>,
+    /// The languages that worked until the judger restarted and that it's still testing, with their earlier versions.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    retested_languages: BTreeMap<String, Vec<String>>,
     /// None for heng-controller.
     pub sandboxes: Option<Vec<SandboxStatus>>,
     /// Empty for heng-controller.
@@ -126,7 +128,7 @@ impl SystemStatus {
         starts.hear(&status.start_id, Duration::from_millis(status.uptime_ms), now);
         // While several judgers answer, one that is empty says nothing about the jobs of the others.
         let is_empty = [status.queued, status.running, status.undelivered] == [0; 3] && !starts.are_concurrent(now);
-        let lists_jobs = status.features.has(Feature::Jobs) && !starts.are_concurrent(now);
+        let lists_jobs = !starts.are_concurrent(now);
         let waiting = lists_jobs.then(|| WaitingJobs::after(self.waiting.as_ref(), &status));
         let judger = |sandbox: &SandboxStatus| Judger {
             name: sandbox.name.clone(),
@@ -150,6 +152,7 @@ impl SystemStatus {
             empty_at: if is_empty { Some(at) } else { self.empty_at },
             pile_since: self.pile_with(status.undelivered, at),
             failing_languages: failing_languages(failed_before, &status, at),
+            retested_languages: self.retested_in(&status),
             languages: status.languages,
             sandboxes: Some(status.sandboxes),
             starts,
@@ -159,6 +162,31 @@ impl SystemStatus {
             last_error: status.link_failures.into_iter().next().map(|failure| failure.error),
             failing_transfers: status.failing_transfers,
         }
+    }
+
+    fn retested_in(&self, next: &JudgerStatus) -> BTreeMap<String, Vec<String>> {
+        let is_retested = |language: &KnownLanguage| {
+            next.languages.iter().any(|known| known.name == language.name)
+                && LanguageHealth::of(&language.name, &next.sandboxes) == LanguageHealth::Untested
+        };
+        self.working_languages().filter(is_retested).map(|language| (language.name, language.versions)).collect()
+    }
+
+    /// The languages that work in some sandbox. Those that are being retested count until they fail.
+    pub fn working_languages(&self) -> impl Iterator<Item = KnownLanguage> {
+        self.languages.iter().filter_map(|language| match self.retested_languages.get(&language.name) {
+            Some(versions) => Some(KnownLanguage { versions: versions.clone(), ..language.clone() }),
+            None => (self.health_of(language) == LanguageHealth::Working).then(|| language.clone()),
+        })
+    }
+
+    /// Is there a language that doesn't work yet, and whose self-test hasn't ended?
+    pub fn is_testing_languages(&self) -> bool {
+        self.languages.iter().any(|language| self.health_of(language) == LanguageHealth::Untested)
+    }
+
+    fn health_of(&self, language: &KnownLanguage) -> LanguageHealth {
+        LanguageHealth::of(&language.name, self.sandboxes.as_deref().unwrap_or_default())
     }
 
     /// The workers that `removed` names count as if they had never been there.

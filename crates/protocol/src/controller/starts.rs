@@ -39,8 +39,6 @@ pub struct Starts {
     pub changed_at: Option<Time>,
     /// What happened at that time.
     succession: Succession,
-    /// A replica of 0.8.0 stores a `SandboxFailure` as a `Handover` with this mark.
-    has_sandbox_failed: bool,
 }
 
 impl Starts {
@@ -56,7 +54,7 @@ impl Starts {
                 let began_at = now - uptime.min(super::elapsed(Time::UNIX_EPOCH, now));
                 // A predecessor that answered after that may have taken jobs until now.
                 self.changed_at = Some(if self.answered_at > Some(began_at) { now } else { began_at });
-                self.set_succession(Succession::Restart);
+                self.succession = Succession::Restart;
                 self.remember(id);
             }
         }
@@ -66,18 +64,13 @@ impl Starts {
     /// Records that a standby has taken over. It may have been active before.
     pub(super) fn take_over(&mut self, id: &str, succession: Succession, now: Time) {
         self.changed_at = Some(now);
-        self.set_succession(succession);
-        self.remember(id);
-    }
-
-    fn set_succession(&mut self, succession: Succession) {
         self.succession = succession;
-        self.has_sandbox_failed = false;
+        self.remember(id);
     }
 
     /// How the present judger has followed the one before it.
     pub fn succession(&self) -> Succession {
-        if self.has_sandbox_failed { Succession::SandboxFailure } else { self.succession }
+        self.succession
     }
 
     fn remember(&mut self, id: &str) {

@@ -47,8 +47,7 @@ pub fn must_defer(name: &str, stuck: &[&str]) -> bool {
     stuck.len() >= STUCK_MAX && stuck.contains(&name)
 }
 
-/// All that the active judger lacked at its last report; `None` if the report does not say.
-pub fn all_missing(waiting: &WaitingJobs, evidence: &Evidence, now: Time) -> Option<BTreeSet<Missing>> {
-    let lacking = waiting.lacking.as_ref()?;
-    Some(lacking.values().copied().chain(Missing::after_takeover(evidence, now)).collect())
+/// All that the active judger lacked at its last report.
+pub fn all_missing(waiting: &WaitingJobs, evidence: &Evidence, now: Time) -> BTreeSet<Missing> {
+    waiting.lacking.values().copied().chain(Missing::after_takeover(evidence, now)).collect()
 }

@@ -59,7 +59,7 @@ pub fn current(queue: Queue<'_>, evidence: &Evidence) -> Faults {
         let lasted = Duration::from_millis(transfer.failing_ms);
         faults.insert(transfer.missing, Fault { subject: Subject::File, lasted, error: transfer.error.clone() });
     }
-    let lacked: BTreeSet<&Missing> = waiting.lacking.iter().flat_map(BTreeMap::values).collect();
+    let lacked: BTreeSet<&Missing> = waiting.lacking.values().collect();
     faults.retain(|missing, _| lacked.contains(missing));
     if let Some((missing, since)) = Missing::after_takeover(evidence, report.at).zip(evidence.missing_since()) {
         let names: Vec<&str> = evidence.missing_languages(report.at).map(String::as_str).collect();
@@ -83,7 +83,6 @@ mod tests {
 
     fn lacking_java(before: &SystemStatus, sandbox: &Value, second: u64) -> SystemStatus {
         let status = json!({
-            "features": ["jobs"],
             "queued": 1,
             "jobs": [{"id": Uuid::nil(), "state": "blocked", "missing": Missing::named("java")}],
             "languages": [{"name": "java"}, {"name": "go"}],

@@ -41,7 +41,7 @@ use crate::controller::report::SystemStatus;
 use crate::controller::{ControllerModel, Time};
 
 /// The cap, unless it is set or the judger has many slots.
-const USUAL_CAP: usize = 512;
+pub const USUAL_CAP: usize = 512;
 /// A cap that is not set is at least this many times the judger's slots, so that jobs can also wait there.
 const CAP_PER_SLOT: usize = 2;
 /// The jobs that count under every cap.

@@ -17,10 +17,9 @@ pub struct WaitingJobs {
     /// These have waited for their language. A job stays here until it starts, although the judger calls it queued
     /// whenever all slots are taken: counted as queued, it would displace jobs that any slot can run.
     pub blocked: BTreeSet<Uuid>,
-    /// The stuck and the delayed jobs, whether they have started or not. `None` if a replica of 0.8.0 has stored the
-    /// report.
+    /// The stuck and the delayed jobs, whether they have started or not.
     #[serde(rename = "stuck")]
-    pub lacking: Option<BTreeMap<Uuid, Missing>>,
+    pub lacking: BTreeMap<Uuid, Missing>,
     /// Those of them for which nothing has failed.
     pub delayed: BTreeSet<Uuid>,
 }
@@ -30,7 +29,7 @@ impl WaitingJobs {
         let lacking: BTreeMap<_, _> = status.jobs.iter().filter_map(|job| Some((job.id, job.missing?))).collect();
         let to_repair = needing_repair(status);
         let delayed = lacking.iter().filter(|(_, missing)| !to_repair.contains(missing)).map(|(id, _)| *id).collect();
-        let mut waiting = WaitingJobs { lacking: Some(lacking), delayed, ..WaitingJobs::default() };
+        let mut waiting = WaitingJobs { lacking, delayed, ..WaitingJobs::default() };
         for job in &status.jobs {
             let was_blocked = before.is_some_and(|before| before.blocked.contains(&job.id));
             match job.state {
@@ -43,11 +42,11 @@ impl WaitingJobs {
     }
 
     pub fn has_stuck_job(&self) -> bool {
-        self.lacking.iter().flat_map(BTreeMap::keys).any(|id| self.is_stuck(*id))
+        self.lacking.keys().any(|id| self.is_stuck(*id))
     }
 
     pub(super) fn is_stuck(&self, id: Uuid) -> bool {
-        self.lacking.as_ref().is_some_and(|lacking| lacking.contains_key(&id)) && !self.delayed.contains(&id)
+        self.lacking.contains_key(&id) && !self.delayed.contains(&id)
     }
 }
 

@@ -18,8 +18,8 @@ pub enum CommandRefusal {
     HasVerdict,
     /// It was cancelled before.
     CancelledAlready,
-    /// Only a judged submission can be excluded or included; it is in this state.
-    NotJudged(State),
+    /// It can't be included while its user is disqualified.
+    UserDisqualified,
     /// It was excluded before.
     ExcludedAlready,
     /// Only an excluded submission can be included.
@@ -41,10 +41,7 @@ impl fmt::Display for CommandRefusal {
             CommandRefusal::VerdictStands => f.write_str("it is already judged: there is nothing to cancel"),
             CommandRefusal::HasVerdict => f.write_str("it has a verdict, so nothing was cancelled"),
             CommandRefusal::CancelledAlready => f.write_str("it is cancelled already"),
-            CommandRefusal::NotJudged(State::Cancelled) => f.write_str("it is cancelled, so it is not counted anyway"),
-            CommandRefusal::NotJudged(state) => {
-                write!(f, "it is {state}, not judged; wait for its verdict, or cancel the judging first")
-            }
+            CommandRefusal::UserDisqualified => f.write_str("its user is disqualified; reinstate the user first"),
             CommandRefusal::ExcludedAlready => f.write_str("it is excluded already"),
             CommandRefusal::NotExcluded => f.write_str("it is not excluded"),
             CommandRefusal::Replaced => {
@@ -69,13 +66,40 @@ pub fn rejudge(lifecycle: &Lifecycle, newest_heard: Option<Generation>) -> Gener
     Generation(newest.0.saturating_add(1))
 }
 
-/// May it be excluded, or included again?
-pub fn set_excluded(lifecycle: &Lifecycle, is_excluded: bool, requested: bool) -> Result<(), CommandRefusal> {
-    match (is_excluded, requested, lifecycle.state) {
-        (true, true, _) => Err(CommandRefusal::ExcludedAlready),
-        (false, false, _) => Err(CommandRefusal::NotExcluded),
-        (_, _, State::Judged) => Ok(()),
-        (_, _, state) => Err(CommandRefusal::NotJudged(state)),
+/// Whether a submission is left out of the counters, and why. This is independent of its state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exclusion {
+    /// It counts.
+    None,
+    /// It was excluded by its ID or by a filter.
+    Direct,
+    /// It's only excluded because its user is disqualified.
+    ByDisqualification,
+}
+
+/// Excluding a disqualified user's submission keeps it excluded when the user is reinstated.
+pub fn exclude(current: Exclusion) -> Result<Exclusion, CommandRefusal> {
+    match current {
+        Exclusion::Direct => Err(CommandRefusal::ExcludedAlready),
+        Exclusion::None | Exclusion::ByDisqualification => Ok(Exclusion::Direct),
+    }
+}
+
+/// Nothing of a disqualified user may count.
+pub fn include(current: Exclusion, is_user_disqualified: bool) -> Result<Exclusion, CommandRefusal> {
+    match current {
+        Exclusion::None => Err(CommandRefusal::NotExcluded),
+        _ if is_user_disqualified => Err(CommandRefusal::UserDisqualified),
+        _ => Ok(Exclusion::None),
+    }
+}
+
+/// The exclusion that agrees with the user's disqualifications. They never change a direct one.
+pub fn follow_disqualification(current: Exclusion, is_user_disqualified: bool) -> Exclusion {
+    match current {
+        Exclusion::Direct => Exclusion::Direct,
+        _ if is_user_disqualified => Exclusion::ByDisqualification,
+        _ => Exclusion::None,
     }
 }
 

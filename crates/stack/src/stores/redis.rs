@@ -92,11 +92,12 @@ impl PrivateRedis {
         Ok((*port, password))
     }
 
-    /// The address of database 0, in the form that redis-rs takes. With [`Listen::Loopback`](super::Listen::Loopback) it contains the password.
+    /// The address of database 0, in a form that both redis-rs and redis-py take.
+    /// With [`Listen::Loopback`](super::Listen::Loopback) it contains the password.
     pub fn url(&self) -> String {
         match &self.server.address {
             Address::UnixSocket { directory } => {
-                format!("redis+unix://{}", utf8_percent_encode(&directory.join(SOCKET).to_string_lossy(), ESCAPED))
+                format!("unix://{}", utf8_percent_encode(&directory.join(SOCKET).to_string_lossy(), ESCAPED))
             }
             Address::Loopback { port, password } => format!("redis://:{password}@127.0.0.1:{port}/0"),
         }

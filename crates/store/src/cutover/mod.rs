@@ -31,6 +31,9 @@ use crate::db::sql::{decoded, json_row, sql, sql_file};
 /// The most contests that a rule may list.
 pub const CONTESTS_MAX: usize = 1_000;
 
+/// The action in the audit log.
+const CHANGE: &str = "cutover.change";
+
 /// Leverage takes the case with the highest status code.
 const LEVERAGE_ORDER: [Verdict; 10] = [
     Verdict::OutputLimitExceeded,
@@ -118,9 +121,13 @@ pub async fn change(
         .transaction(async |connection| {
             let now = lock(connection, tenant).await?;
             if let Err(refusal) = change.check(&read(connection, tenant).await?, now) {
+                let details = serde_json::json!({ "tenant": tenant, "field": refusal.field() });
+                let outcome = refusal.to_string();
+                let action = Action { actor: by, action: CHANGE, target: tenant, outcome: &outcome, details };
+                audit::record(connection, &action).await?;
                 return Ok(Err(refusal));
             }
-            write(connection, tenant, change, by, "cutover.change").await.map(Ok)
+            write(connection, tenant, change, by, CHANGE).await.map(Ok)
         })
         .await
 }

@@ -4,6 +4,7 @@ use chrono::{DateTime, Utc};
 use judge_relay_protocol::Verdict;
 
 use super::{CONTESTS_MAX, CutoverRule};
+use crate::audit::{ChangedMeanwhile, Expected};
 
 /// New values for the fields of a [`CutoverRule`]. `None` keeps a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,9 +19,11 @@ pub struct RuleChange {
     pub percent: Option<i32>,
     /// From [`parse_order`](super::parse_order).
     pub verdict_order: Option<Vec<Verdict>>,
+    pub expected: Expected,
 }
 
-/// Why a change isn't made. Each message continues a sentence that starts with the name of the field.
+/// Why a change isn't made. If a [field](Self::field) is at fault, the message continues a sentence that starts
+/// with its name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RuleRefusal {
     #[error("must come with what goes live at that time; add a percentage or a contest")]
@@ -39,6 +42,22 @@ pub enum RuleRefusal {
     NotListed(String),
     #[error("must not make the list longer than {CONTESTS_MAX} contests")]
     TooManyContests,
+    #[error(transparent)]
+    Changed(#[from] ChangedMeanwhile),
+}
+
+impl RuleRefusal {
+    /// The field of the change that's at fault.
+    pub const fn field(&self) -> Option<&'static str> {
+        match self {
+            RuleRefusal::NothingScheduled | RuleRefusal::InterruptsLive | RuleRefusal::SwitchesEarly => {
+                Some("live_from")
+            }
+            RuleRefusal::NotListed(_) => Some("remove_contests"),
+            RuleRefusal::TooManyContests => Some("add_contests"),
+            RuleRefusal::Changed(_) => None,
+        }
+    }
 }
 
 impl RuleChange {
@@ -71,6 +90,7 @@ impl RuleChange {
 
     /// Rejects a change that would switch more than it names, or wouldn't do what it says.
     pub(super) fn check(&self, before: &CutoverRule, now: DateTime<Utc>) -> Result<(), RuleRefusal> {
+        self.expected.check(&serde_json::json!(before))?;
         // A mistyped ID would leave its contest live.
         if let Some(id) = self.remove_contests.iter().find(|id| !before.contests.contains(id)) {
             return Err(RuleRefusal::NotListed(id.clone()));

@@ -18,3 +18,10 @@ pub async fn exists(pool: &Pool, tenant: &str) -> StoreResult<bool> {
     let is_known = has_token.or(has_submission).or(has_counters).or(has_event);
     Ok(diesel::select(is_known).get_result(&mut pool.get().await?).await?)
 }
+
+/// The first tenants that have a live token, sorted by name.
+pub async fn with_tokens(pool: &Pool, limit: i64) -> StoreResult<Vec<String>> {
+    let live = api_tokens::table.filter(api_tokens::revoked_at.is_null());
+    let query = live.select(api_tokens::tenant).distinct().order(api_tokens::tenant).limit(limit);
+    Ok(query.load(&mut pool.get().await?).await?)
+}

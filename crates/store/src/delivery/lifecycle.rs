@@ -4,12 +4,13 @@ use std::collections::HashMap;
 
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::submission::operator::Exclusion;
 use judge_relay_protocol::submission::{Lifecycle, State};
 use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
 
 use super::replaced_imports;
-use crate::db::sql::{row, sql};
+use crate::db::sql::{Sql, row, sql};
 use crate::schema::submissions;
 use crate::{OrUnknown, StoreResult};
 
@@ -35,6 +36,29 @@ impl LifecycleRow {
     }
 }
 
+row! {
+    pub(crate) struct ExclusionRow {
+        is_excluded: bool,
+        is_disqualified: bool,
+        pub(crate) is_user_disqualified: bool,
+    }
+}
+
+impl ExclusionRow {
+    pub(crate) fn stored(&self) -> Exclusion {
+        match (self.is_excluded, self.is_disqualified) {
+            (false, _) => Exclusion::None,
+            (true, false) => Exclusion::Direct,
+            (true, true) => Exclusion::ByDisqualification,
+        }
+    }
+}
+
+/// Condition: a disqualification covers the submission `s`.
+pub(crate) fn is_user_disqualified() -> Sql<'static> {
+    sql!("exists (select from disqualifications_of(s.tenant, s.user_id, s.contest_id, s.course_id))")
+}
+
 /// A submission that was read under its row lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LockedSubmission {
@@ -46,7 +70,9 @@ pub struct LockedSubmission {
     /// generation in a failover.
     pub newest_heard: Option<Generation>,
     /// Is it left out of the counters?
-    pub is_excluded: bool,
+    pub exclusion: Exclusion,
+    /// Does a disqualification cover it?
+    pub is_user_disqualified: bool,
     /// Is it an imported submission that a live one has replaced?
     pub is_replaced: bool,
 }
@@ -57,7 +83,7 @@ row! {
         lifecycle: LifecycleRow,
         verdict_generation: Option<i32>,
         newest_heard: Option<i32>,
-        is_excluded: bool,
+        exclusion: ExclusionRow,
         is_replaced: bool,
     }
 }
@@ -82,10 +108,12 @@ pub(crate) async fn lock(
         "select s.id, s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used, s.verdict_generation,
                 (select max(r.generation) from results r where r.submission_id = s.id and r.disposition = 'future')
                     as newest_heard,
-                s.excluded_at is not null as is_excluded, {is_replaced} as is_replaced
+                s.excluded_at is not null as is_excluded, s.is_disqualified,
+                {is_user_disqualified} as is_user_disqualified, {is_replaced} as is_replaced
          from submissions s where s.id = any({ids}) and s.tenant = {tenant}",
         ids = &ids,
         tenant,
+        is_user_disqualified = is_user_disqualified(),
         is_replaced = replaced_imports::is_replaced()
     );
     let rows: Vec<Row> = read.load(connection).await?;
@@ -93,9 +121,12 @@ pub(crate) async fn lock(
 }
 
 fn from_row(row: Row) -> StoreResult<(SubmissionId, LockedSubmission)> {
-    let Row { id, lifecycle, verdict_generation, newest_heard, is_excluded, is_replaced } = row;
+    let Row { id, lifecycle, verdict_generation, newest_heard, exclusion, is_replaced } = row;
+    let (exclusion, is_user_disqualified) = (exclusion.stored(), exclusion.is_user_disqualified);
     let lifecycle = lifecycle.of_submission(id)?;
     let verdict_generation = verdict_generation.map(Generation);
     let newest_heard = newest_heard.map(Generation);
-    Ok((SubmissionId(id), LockedSubmission { lifecycle, verdict_generation, newest_heard, is_excluded, is_replaced }))
+    let locked =
+        LockedSubmission { lifecycle, verdict_generation, newest_heard, exclusion, is_user_disqualified, is_replaced };
+    Ok((SubmissionId(id), locked))
 }

@@ -5,7 +5,7 @@ select
 from submissions s
 left join lateral (
     select cases_done, cases_total from judge_attempts a
-    where s.state = 'judging' and a.submission_id = s.id and a.purpose = 'live' and a.finished_at is null
+    where s.state = 'judging' and a.submission_id = s.id and a.finished_at is null
     limit 1) live on true
 where id = any({ids})
 union all

@@ -8,7 +8,7 @@ use chrono::{DateTime, Utc};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_judging::problem::stored::StoredRequest;
-use judge_relay_protocol::heng::request::{JudgeRequest, Warning};
+use judge_relay_protocol::heng::request::Warning;
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId, named_enum};
 use sha2::{Digest, Sha256};
@@ -31,8 +31,6 @@ pub struct NewSubmission {
     pub id: SubmissionId,
     /// The caller's key.
     pub idempotency_key: String,
-    /// Its hash with the request's fields in the caller's order. Earlier versions know only this one.
-    pub body_hash: [u8; 32],
     /// Its hash with the request's fields sorted.
     pub content_hash: [u8; 32],
     /// The caller's own id.
@@ -56,7 +54,7 @@ pub struct NewSubmission {
     pub warnings: Vec<Warning>,
 }
 
-/// The fields of a submission that are not part of its hashes.
+/// The fields of a submission that are not part of its hash.
 #[derive(Clone, Debug, Default)]
 pub struct SubmitOptions {
     /// When the user submitted it, for the cutover rule.
@@ -112,16 +110,12 @@ impl NewSubmission {
     }
 
     /// Is it a retry of the submission that has its key?
-    fn repeats(&self, Known { body_hash, content_hash, request, .. }: &Known) -> bool {
-        // A row of an earlier version: its hash shows that the other fields are the same, its text that the request is.
-        let has_same_content = |stored: &str| {
-            *body_hash == self.hash_with(stored)
-                && JudgeRequest::read(stored).is_ok_and(|stored| self.hash_with(&stored.sorted) == self.content_hash)
-        };
-        match content_hash {
-            Some(hash) => *hash == self.content_hash,
-            None => *body_hash == self.body_hash || request.as_deref().is_some_and(has_same_content),
-        }
+    fn repeats(&self, known: &Known) -> bool {
+        // A hash from the first release has the fields in the caller's order if its request couldn't be sorted later.
+        known
+            .content_hash
+            .as_ref()
+            .is_some_and(|hash| *hash == self.content_hash || *hash == self.hash_with(&self.request))
     }
 }
 
@@ -162,9 +156,8 @@ row! {
         tenant: String,
         key: String,
         id: Uuid,
-        body_hash: Vec<u8>,
+        /// `None` if no backend has submitted it, as with an imported one.
         content_hash: Option<Vec<u8>>,
-        request: Option<String>,
     }
 }
 
@@ -278,9 +271,7 @@ async fn store(connection: &mut AsyncPgConnection, items: &[(&str, &NewSubmissio
     let mut known: Vec<Known> = Vec::new();
     if !keys.is_empty() {
         known = sql!(
-            "select s.tenant, s.idempotency_key as key, s.id, s.body_hash, s.content_hash,
-                    (select body from judge_requests r
-                    where s.content_hash is null and r.submission_id = s.id and r.generation = 1) as request
+            "select s.tenant, s.idempotency_key as key, s.id, s.content_hash
              from unnest({tenants}::text[], {keys}::text[]) as item (tenant, key)
              join submissions s on s.tenant = item.tenant and s.idempotency_key = item.key",
             tenants,

@@ -1,5 +1,5 @@
 -- Counts the submissions of a problem whose current request names an older version, and returns whether the count is
--- exact. Cancelled ones are left out.
+-- exact. Cancelled ones and kept verdicts are left out.
 --
 -- `counted_max`: the most submissions that are counted exactly
 -- `scanned_max`: the most requests that are scanned for an exact count; rejudged submissions keep their old requests
@@ -19,7 +19,7 @@ select count(*), count(*) <= {counted_max} and (select count(*) from scanned) <=
 from (
     select
     from scanned r
-    cross join lateral (select tenant, generation, state from submissions where id = r.submission_id offset 0) s
-    where s.tenant = {tenant} and s.generation = r.generation and s.state <> 'cancelled'
+    cross join lateral (select * from submissions where id = r.submission_id offset 0) s
+    where s.tenant = {tenant} and s.generation = r.generation and s.state <> 'cancelled' and not {is_kept}
     limit {counted_max} + 1
 ) counted

@@ -1,4 +1,4 @@
-//! Exclusion: a judged submission leaves the counters, or returns to them. Its verdict and its history stay.
+//! Exclusion: a submission leaves the counters, or returns to them. Its verdict and its history stay.
 //!
 //! Triggers on `submissions` move the counters and the record of accepts.
 
@@ -6,13 +6,13 @@ use std::collections::HashMap;
 
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;
-use judge_relay_protocol::submission::operator::{self, CommandRefusal};
+use judge_relay_protocol::submission::operator::{self, CommandRefusal, Exclusion};
 
 use crate::audit::{self, Action, Answered, DONE};
 use crate::db::sql::sql;
-use crate::delivery::lifecycle;
-use crate::delivery::transitions::{self, Exclusion};
-use crate::reports::selection::EXCLUDED;
+use crate::delivery::lifecycle::{self, LockedSubmission};
+use crate::delivery::transitions::{self, Exclude};
+use crate::reports::selection::{Accepted, EXCLUDED};
 use crate::{Pool, StoreResult};
 
 /// The two directions.
@@ -25,7 +25,7 @@ pub enum ExclusionChange {
 }
 
 impl ExclusionChange {
-    /// The name in events and responses.
+    /// The name in responses.
     pub const fn outcome(self) -> &'static str {
         match self {
             ExclusionChange::Exclude => "excluded",
@@ -33,12 +33,27 @@ impl ExclusionChange {
         }
     }
 
-    /// The state filter for a selection that has none. An exclusion also selects unfinished submissions and reports
-    /// them as refused, because they will count once they are judged.
+    /// The state filter for a selection that has none.
     pub const fn default_state(self) -> Option<&'static str> {
         match self {
             ExclusionChange::Exclude => None,
             ExclusionChange::Include => Some(EXCLUDED),
+        }
+    }
+
+    fn decide(self, row: &LockedSubmission) -> Result<Exclusion, CommandRefusal> {
+        match self {
+            ExclusionChange::Exclude => operator::exclude(row.exclusion),
+            ExclusionChange::Include if row.is_replaced => Err(CommandRefusal::Replaced),
+            ExclusionChange::Include => operator::include(row.exclusion, row.is_user_disqualified),
+        }
+    }
+
+    /// For previews: the submissions that `decide` accepts.
+    pub const fn accepted(self) -> Accepted {
+        match self {
+            ExclusionChange::Exclude => Accepted::Excludable,
+            ExclusionChange::Include => Accepted::Includable,
         }
     }
 }
@@ -63,9 +78,9 @@ pub async fn change(pool: &Pool, ids: &[SubmissionId], asked: &ExclusionOrder<'_
     connection.transaction(async |connection| change_in(connection, ids, asked).await).await
 }
 
-/// Whether the submission was ever excluded or included. Each such change takes a generation number that, unlike that
-/// of a rejudge, has no request. A rejudge whose earlier request retention has deleted therefore counts too. The audit
-/// log would err in the harmful direction, because it may expire before the submission.
+/// Whether it was ever excluded or included after it had finished. Each such change takes a generation number that,
+/// unlike that of a rejudge, has no request. A rejudge whose earlier request retention has deleted therefore counts
+/// too. The audit log would err in the harmful direction, because it may expire before the submission.
 pub async fn was_changed(pool: &Pool, id: SubmissionId) -> StoreResult<bool> {
     let statement = sql!(
         "select exists (select from submissions s where s.id = {id}
@@ -82,19 +97,15 @@ async fn change_in(
 ) -> StoreResult<Vec<Answered<()>>> {
     let excludes = asked.change == ExclusionChange::Exclude;
     let found = lifecycle::lock(connection, asked.tenant, ids).await?;
-    let (mut done, mut generations, mut refused) = (Vec::new(), Vec::new(), HashMap::new());
-    for (id, row) in &found {
-        if row.is_replaced && !excludes {
-            refused.insert(*id, CommandRefusal::Replaced.to_string());
-        } else if let Err(refusal) = operator::set_excluded(&row.lifecycle, row.is_excluded, excludes) {
-            refused.insert(*id, refusal.to_string());
-        } else {
-            done.push(id.0);
-            generations.push(operator::rejudge(&row.lifecycle, row.newest_heard).0);
+    let (mut changes, mut refused) = (Vec::new(), HashMap::new());
+    for (&id, row) in &found {
+        match asked.change.decide(row) {
+            Ok(to) => changes.push(Exclude { id, row, to }),
+            Err(refusal) => drop(refused.insert(id, refusal.to_string())),
         }
     }
-    let exclusion = Exclusion { is_excluded: excludes, change: asked.change.outcome(), reason: asked.reason };
-    transitions::set_excluded(connection, &done, &generations, &exclusion).await?;
+    transitions::set_excluded(connection, &changes, asked.reason).await?;
+    let done = Vec::from_iter(changes.iter().map(|change| change.id.0));
     let outcome = if done.is_empty() { refused.values().next().map(String::as_str) } else { Some(DONE) };
     if let Some(outcome) = outcome {
         let details = serde_json::json!({

@@ -1,6 +1,6 @@
 //! Operator commands on submissions and dead letters, and the API's tokens.
 //!
-//! Tables: `rejudge_batches`, `rejudge_items`, `rejudge_keys`, `api_tokens`.
+//! Tables: `rejudge_batches`, `rejudge_items`, `rejudge_keys`, `disqualifications`, `api_tokens`.
 //!
 //! Invariants:
 //!
@@ -12,6 +12,7 @@
 
 pub mod cancel;
 pub mod dead_letters;
+pub mod disqualifications;
 pub mod exclusions;
 pub mod redrive;
 pub mod rejudge;

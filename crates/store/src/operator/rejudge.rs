@@ -198,6 +198,7 @@ pub async fn count_outdated(pool: &Pool, tenant: &str, problem_id: &str) -> Stor
         problem_id,
         counted_max = COUNTED_MAX,
         scanned_max = SCANNED_MAX,
+        is_kept = crate::reports::selection::is_kept(),
         deleted_tenant = HiddenTenant::DeletedProblems.of(tenant)
     );
     Ok(count.get_result(&mut pool.get().await?).await?)

@@ -4,7 +4,8 @@
 //! An [`upload`] stores its files first, one chunk per statement, and then adds the version in a short transaction.
 //! Retention deletes replaced versions that no request names, and then the files that no version names.
 //!
-//! Tables: `problem_versions`, `problem_version_files`, `problem_files`, `problem_file_chunks`, `verifications`.
+//! Tables: `problem_versions`, `problem_version_files`, `problem_files`, `problem_file_chunks`, `problem_scales`,
+//! `verifications`.
 //!
 //! Invariants:
 //!
@@ -27,7 +28,7 @@ use chrono::{DateTime, Utc};
 use diesel::OptionalExtension;
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_judging::problem::{Definition, Details};
-use serde::{Deserialize, Deserializer};
+use serde::Deserialize;
 use uuid::Uuid;
 
 use crate::db::sql::{decoded, sql};
@@ -42,7 +43,6 @@ pub struct Version {
     /// From 1. The highest is the current version.
     pub number: i32,
     pub definition: Definition,
-    #[serde(default, deserialize_with = "details_or_default")]
     pub details: Details,
     pub created_by: String,
     pub created_at: DateTime<Utc>,
@@ -52,22 +52,9 @@ impl Version {
     /// Whether a version with this content would change nothing. It does not matter which options led to it,
     /// or how the checker's file was named.
     pub fn has_content(&self, definition: &Definition, details: &Details) -> bool {
-        let own = &self.details;
-        let is_named = details.options.as_ref().is_some_and(|options| options.contains_key("name"));
-        let has_details = match &own.options {
-            // The upload of this version knew none of the other details.
-            None => own.samples == details.samples && own.is_open == details.is_open && !is_named,
-            Some(_) => {
-                let Details { options, stated, jury_files, .. } = own.clone();
-                *own == Details { options, stated, jury_files, ..details.clone() }
-            }
-        };
-        has_details && self.definition == *definition
+        let Details { options, stated, jury_files, .. } = self.details.clone();
+        self.details == Details { options, stated, jury_files, ..details.clone() } && self.definition == *definition
     }
-}
-
-fn details_or_default<'de, D: Deserializer<'de>>(stored: D) -> Result<Details, D::Error> {
-    Ok(Option::<Details>::deserialize(stored)?.unwrap_or_default())
 }
 
 /// The version with this id, of whichever tenant.

@@ -7,7 +7,6 @@
 select add_submissions(
     cause => 'submit', ids => array[{shadow_id}::uuid], event_ids => array[{intent_id}::uuid],
     tenants => array[{tenant}], keys => array['verify:' || {shadow_id}::text],
-    body_hashes => array[sha256(convert_to({request}, 'UTF8'))],
     content_hashes => null, external_ids => null,
     user_ids => array[{user_id}],
     problem_ids => array[{problem_id}],

@@ -61,17 +61,14 @@ pub async fn add_version(pool: &Pool, new: NewVersion<'_>) -> StoreResult<Additi
         .await
 }
 
-/// The next upload keeps these options, even though they didn't change anything this time. An upload without any, such
-/// as that of a download, leaves the record as it is.
+/// The next upload keeps these options, even though they didn't change anything this time.
 async fn record_options(
     connection: &mut AsyncPgConnection,
     mut current: Version,
     new: &Details,
 ) -> StoreResult<Version> {
-    let has_options = new.options.as_ref().is_some_and(|options| !options.is_empty());
     let details = Details { options: new.options.clone(), stated: new.stated.clone(), ..current.details.clone() };
-    // Without any record, the version's other details aren't known either.
-    if has_options && current.details.options.is_some() && details != current.details {
+    if new.options.is_some() && details != current.details {
         let statement = sql!(
             "update problem_versions set details = {details} where id = {id}",
             details = json!(details),

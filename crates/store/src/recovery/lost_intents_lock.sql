@@ -14,7 +14,6 @@ where s.generation = o.generation
         select 1
         from judge_attempts a
         where a.submission_id = s.id
-            and a.purpose = 'live'
             and a.finished_at is null
     )
 order by s.id

@@ -30,7 +30,6 @@ select
             select 1
             from judge_attempts a
             where a.submission_id = s.id
-                and a.purpose = 'live'
                 and a.finished_at is null
         ),
     s.last_sequence

@@ -11,7 +11,6 @@ select distinct on (s.id)
         select a.judge_id
         from judge_attempts a
         where a.submission_id = s.id
-            and a.purpose = 'live'
             and a.finished_at is null
     ),
     f.was_buffered

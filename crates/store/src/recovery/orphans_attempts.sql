@@ -19,7 +19,6 @@ cross join lateral (
     where live.finished_at is null
         and live.instance_id = dead.instance_id
         and live.state = 'sending'
-        and live.purpose = 'live'
         and live.stream_id is not null
     offset 0
 ) a

@@ -27,7 +27,6 @@ left join (
             select 1
             from judge_attempts a
             where a.submission_id = s.id
-                and a.purpose = 'live'
                 and a.finished_at is null
         )
         and not exists (

@@ -9,7 +9,7 @@
 //! | Work that makes no progress | [`stalls`] |
 //!
 //! Tables: `names`, `submission_search`, `submission_counts`, `submission_changes`, `journey_statistics`,
-//! `journey_statistics_mark`, `uncounted_submissions`, `storage_samples`, `graded_submissions`.
+//! `journey_statistics_mark`, `uncounted_submissions`, `storage_samples`, `chosen_submissions`.
 //!
 //! Invariants:
 //!

@@ -2,7 +2,8 @@
 //! one user's data at once.
 //!
 //! Tables: `sweeps`, `expired_periods`, `expired_submission_times`, `archive_switch`, `archive_queue`,
-//! `restored_events`, `recent_erasures`, `erased_submissions`.
+//! `restored_events`, `recent_erasures`, `erased_submissions`. Gradings fill `hand_ins`, which this area only expires
+//! and erases, and `grading_confirmations`, which go with their version.
 //!
 //! Invariants:
 //!

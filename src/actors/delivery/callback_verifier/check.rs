@@ -12,12 +12,12 @@ use futures_util::{Stream, StreamExt};
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_config::Config;
 use judge_relay_protocol::CallbackKind;
-use judge_relay_protocol::callback_url::{AuthenticCallback, Rejection};
+use judge_relay_protocol::callback_url::{AuthenticCallback, CallbackKeys, Rejection};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::{CallbackVerifier, answer_limit};
+use super::{CallbackVerifier, TimeLimits};
 use crate::actors::{NotStored, Stored, VerifyCallback};
 
 /// The judge sends at most 10 MiB. A longer body is truncated, and then recorded as unreadable.
@@ -31,7 +31,8 @@ const BODY_LIMIT: Duration = Duration::from_secs(10);
 
 /// The part of CallbackVerifier that the HTTP workers share.
 pub struct CallbackCheck {
-    config: Arc<Config>,
+    keys: CallbackKeys,
+    time_limits: TimeLimits,
     verifier: Addr<CallbackVerifier>,
     /// Limits the callbacks that are handled at once.
     callbacks: Arc<Semaphore>,
@@ -47,10 +48,16 @@ struct Permits {
 
 impl CallbackCheck {
     /// A check that passes authentic callbacks to `verifier`.
-    pub fn new(config: Arc<Config>, verifier: Addr<CallbackVerifier>) -> CallbackCheck {
+    pub fn new(config: &Config, verifier: Addr<CallbackVerifier>) -> CallbackCheck {
         let callbacks = Arc::new(Semaphore::new(config.callbacks.concurrency));
         let bytes = Arc::new(Semaphore::new(config.callbacks.bytes_max / BYTES_PER_PERMIT));
-        CallbackCheck { config, verifier, callbacks, bytes }
+        CallbackCheck {
+            keys: config.callbacks.keys.clone(),
+            time_limits: TimeLimits::of(config),
+            verifier,
+            callbacks,
+            bytes,
+        }
     }
 
     /// Checks the signature of a URL with these path segments and this query.
@@ -61,7 +68,7 @@ impl CallbackCheck {
         judge_id: &str,
         query: &str,
     ) -> Result<AuthenticCallback, Rejection> {
-        let checked = self.config.callbacks.keys.verify(kind, submission, judge_id, query);
+        let checked = self.keys.verify(kind, submission, judge_id, query);
         checked.inspect_err(|rejection| count(kind, rejection.as_str()))
     }
 
@@ -81,7 +88,7 @@ impl CallbackCheck {
         let _permits = self.permits(room).await.ok_or_else(|| failure("busy"))?;
         let body = read_body(chunks).await.ok_or_else(|| failure("body_incomplete"))?;
         let received_at = Instant::now();
-        let limit = answer_limit(&self.config, body.len());
+        let limit = self.time_limits.answer(body.len());
         let answer = self.verifier.send(VerifyCallback { callback, body, received_at }).timeout(limit).await;
         METRICS.callback_seconds.observe(received_at.elapsed().as_secs_f64());
         let stored = answer.map_err(|_| failure("no_answer"))?.map_err(|NotStored| failure("not_stored"))?;
@@ -92,7 +99,7 @@ impl CallbackCheck {
     /// The response to the self-test's challenge, which proves that this is the same installation. `None` for an
     /// unknown key.
     pub fn proof(&self, key_id: &str, question: Uuid) -> Option<String> {
-        self.config.callbacks.keys.proof(key_id, question)
+        self.keys.proof(key_id, question)
     }
 
     /// Reserves a callback slot and memory for the body before reading it.

@@ -25,17 +25,20 @@ use judge_relay_protocol::callback_url::AuthenticCallback;
 use judge_relay_protocol::flow::limit::News;
 use judge_relay_protocol::heng::result::{UpdateState, parse_finish, parse_update};
 use judge_relay_protocol::{CallbackKind, JudgeId};
+use judge_relay_store::Pool;
 use judge_relay_store::delivery::attempts;
 use judge_relay_store::delivery::judge_results::{Incoming, Via};
 use judge_relay_store::delivery::live_status::CaseProgress;
 use judge_relay_store::recovery::lost_results::Confirmed;
-use judge_relay_stream::{BufferedFinish, StreamError};
+use judge_relay_stream::{BufferedFinish, StreamError, Streams};
 use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress, catch_item};
 use sha2::{Digest, Sha256};
 use tokio::time::Instant;
 
 pub use self::check::CallbackCheck;
+use crate::actors::addresses::Address;
 use crate::actors::delivery::result_applier::ResultApplier;
+use crate::actors::recovery::loss_detector::Evidence;
 use crate::actors::{ApplyResult, CallbackNews, Effect, Engine, NotStored, Stored, VerifyCallback, Wake, policy};
 
 /// The actor's name.
@@ -58,18 +61,64 @@ pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
     policy.checked()
 }
 
-/// The longest time from the last byte of a callback of this length to its answer.
-pub fn answer_limit(config: &Config, bytes: usize) -> Duration {
-    apply_limit(config, bytes) + buffer_limit(config, bytes) + Duration::from_millis(200)
+/// Everything that the actor uses: stores, addresses, shared state and settings.
+#[derive(Clone)]
+pub struct Resources {
+    pool: Pool,
+    streams: Streams,
+    callback_news: Address<CallbackNews>,
+    dispatcher: Address<Wake>,
+    poller: Address<Wake>,
+    evidence: Arc<Evidence>,
+    time_limits: TimeLimits,
+    buffered_max: usize,
 }
 
-/// The store timeout factor leaves this limit alone: nothing fails when it runs out, since the finish is then buffered.
-fn apply_limit(config: &Config, bytes: usize) -> Duration {
-    config.callbacks.apply_limit + APPLY_TIME_PER_MIB.mul_f64(mebibytes(bytes))
+impl Resources {
+    /// The actor's part of the engine.
+    pub fn of(engine: &Engine) -> Resources {
+        Resources {
+            pool: engine.pool.clone(),
+            streams: engine.streams.clone(),
+            callback_news: engine.addresses.callback_news.clone(),
+            dispatcher: engine.addresses.dispatcher.clone(),
+            poller: engine.addresses.poller.clone(),
+            evidence: Arc::clone(&engine.evidence),
+            time_limits: TimeLimits::of(&engine.config),
+            buffered_max: engine.config.callbacks.buffered_max,
+        }
+    }
 }
 
-fn buffer_limit(config: &Config, bytes: usize) -> Duration {
-    config.callbacks.buffer_limit * config.store_timeout_factor + BUFFER_TIME_PER_MIB.mul_f64(mebibytes(bytes))
+/// How long a callback may take. Each limit grows with the length of the body.
+#[derive(Clone, Copy)]
+pub struct TimeLimits {
+    apply: Duration,
+    buffer: Duration,
+}
+
+impl TimeLimits {
+    /// The configured limits.
+    pub fn of(config: &Config) -> TimeLimits {
+        TimeLimits {
+            // The store timeout factor doesn't apply here, because a finish that runs out of time is only buffered.
+            apply: config.callbacks.apply_limit,
+            buffer: config.callbacks.buffer_limit * config.store_timeout_factor,
+        }
+    }
+
+    /// The longest time from the last byte of a callback to its answer.
+    pub fn answer(self, bytes: usize) -> Duration {
+        self.apply(bytes) + self.buffer(bytes) + Duration::from_millis(200)
+    }
+
+    fn apply(self, bytes: usize) -> Duration {
+        self.apply + APPLY_TIME_PER_MIB.mul_f64(mebibytes(bytes))
+    }
+
+    fn buffer(self, bytes: usize) -> Duration {
+        self.buffer + BUFFER_TIME_PER_MIB.mul_f64(mebibytes(bytes))
+    }
 }
 
 /// The actor.
@@ -89,7 +138,7 @@ struct Arrival {
 /// What the callbacks in flight share with the pass that writes their progress. A crash loses only progress updates,
 /// which are hints.
 struct VerifierState {
-    engine: Arc<Engine>,
+    resources: Resources,
     applier: Addr<ResultApplier>,
     /// The newest progress of each attempt that is not recorded yet.
     progress: RefCell<HashMap<JudgeId, attempts::AttemptProgress>>,
@@ -97,8 +146,8 @@ struct VerifierState {
 
 impl CallbackVerifier {
     /// Creates the actor; `applier` applies its finishes.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>, applier: Addr<ResultApplier>) -> CallbackVerifier {
-        CallbackVerifier { handle, shared: VerifierState::new(engine, applier), last_reported: None }
+    pub fn new(handle: ActorHandle, resources: Resources, applier: Addr<ResultApplier>) -> CallbackVerifier {
+        CallbackVerifier { handle, shared: VerifierState::new(resources, applier), last_reported: None }
     }
 
     /// Reports a callback to the dispatcher. Any authentic callback shows that the judge calls back, even one that
@@ -127,7 +176,7 @@ impl Actor for CallbackVerifier {
 
 impl Supervised for CallbackVerifier {
     fn restarting(&mut self, _: &mut Self::Context) {
-        self.shared = VerifierState::new(Arc::clone(&self.shared.engine), self.shared.applier.clone());
+        self.shared = VerifierState::new(self.shared.resources.clone(), self.shared.applier.clone());
         self.last_reported = None;
     }
 }
@@ -167,12 +216,12 @@ impl Handler<Wake> for CallbackVerifier {
 }
 
 impl VerifierState {
-    fn new(engine: Arc<Engine>, applier: Addr<ResultApplier>) -> Rc<VerifierState> {
-        Rc::new(VerifierState { engine, applier, progress: RefCell::default() })
+    fn new(resources: Resources, applier: Addr<ResultApplier>) -> Rc<VerifierState> {
+        Rc::new(VerifierState { resources, applier, progress: RefCell::default() })
     }
 
     fn report(&self, news: News) {
-        self.engine.addresses.callback_news.tell(CallbackNews { news, ended: Vec::new() });
+        self.resources.callback_news.tell(CallbackNews { news, ended: Vec::new() });
     }
 
     /// Keeps an attempt's newest progress in memory, so that it never delays a finish.
@@ -197,11 +246,11 @@ impl VerifierState {
         if unwritten.is_empty() {
             return Ok(Progress::Idle);
         }
-        let progressed = attempts::progress(&self.engine.pool, &unwritten).await?;
+        let progressed = attempts::progress(&self.resources.pool, &unwritten).await?;
         if !progressed.starts.is_empty() {
             self.report(News { starts: progressed.starts, ..News::default() });
-            self.engine.addresses.dispatcher.wake();
-            self.engine.addresses.poller.wake();
+            self.resources.dispatcher.wake();
+            self.resources.poller.wake();
         }
         let mut waiting = self.progress.borrow_mut();
         for stored in unwritten.iter().filter(|progress| !progressed.locked.contains(&progress.judge_id)) {
@@ -228,7 +277,7 @@ impl VerifierState {
             judge_id: incoming.judge_id,
             body: incoming.body.clone(),
         };
-        let limit = apply_limit(&self.engine.config, buffered.body.len());
+        let limit = self.resources.time_limits.apply(buffered.body.len());
         let apply = ApplyResult { incoming, limit };
         KillPoint::Verified.pass();
         let why = match self.applier.send(apply).timeout(limit).await {
@@ -244,7 +293,7 @@ impl VerifierState {
     /// Keeps a note of a stored finish for LossDetector: the judge will not send it again, even if PostgreSQL loses it.
     fn remember(&self, callback: &AuthenticCallback, stored: Stored) {
         if stored != Stored::DeadLettered {
-            self.engine.evidence.confirm(Confirmed {
+            self.resources.evidence.confirm(Confirmed {
                 submission: callback.submission(),
                 generation: callback.generation(),
                 judge_id: callback.judge_id(),
@@ -254,9 +303,8 @@ impl VerifierState {
     }
 
     async fn buffer_finish(&self, finish: &BufferedFinish, why: &str) -> Result<Stored, NotStored> {
-        let config = &self.engine.config;
-        let buffer_finish = self.engine.streams.buffer_finish(finish, config.callbacks.buffered_max);
-        let buffered = tokio::time::timeout(buffer_limit(config, finish.body.len()), buffer_finish)
+        let buffer_finish = self.resources.streams.buffer_finish(finish, self.resources.buffered_max);
+        let buffered = tokio::time::timeout(self.resources.time_limits.buffer(finish.body.len()), buffer_finish)
             .await
             .unwrap_or_else(|_| Err(StreamError::unreachable("no answer")));
         match buffered {

@@ -8,6 +8,12 @@
 //! to the active one, and one log line for each change.
 //! If it dies here: each of its requests can be repeated; it checks again when it restarts.
 //! Poison: none; an answer that cannot be read is reported as such.
+//!
+//! It also chooses the active judger and stores that choice in PostgreSQL, in the *roster*.
+//!
+//! Once a second, the monitor compares the judger's list of jobs with PostgreSQL. It extends the deadlines of jobs that
+//! are waiting for a slot, and it stops jobs whose submissions were canceled or rejudged. As a result, canceling
+//! doesn't depend on a message that could get lost.
 
 mod judgers;
 
@@ -17,7 +23,6 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use judge_relay_controller::{Controller, Judgers, POLL_LIMIT};
-use judge_relay_judging::job::Features;
 use judge_relay_protocol::controller::answer::RequestFault;
 use judge_relay_protocol::controller::judge::JudgeKind;
 use judge_relay_protocol::controller::report::SystemStatus;
@@ -64,8 +69,8 @@ pub struct ControllerMonitor {
     /// When a check last ended, or a new callback was noticed.
     confirmed_at: Instant,
     idle_check: Duration,
-    /// The judge's features, as this replica last stored them.
-    features: Option<Features>,
+    /// The judge that this replica last stored.
+    stored_judge: Option<JudgeKind>,
     logged: Option<RequestFault>,
     logged_poll: Option<String>,
 }
@@ -144,7 +149,7 @@ impl ControllerMonitor {
             waiting_since: None,
             confirmed_at: Instant::now(),
             idle_check: Duration::MAX,
-            features: None,
+            stored_judge: None,
             logged: None,
             logged_poll: None,
         }
@@ -201,16 +206,16 @@ impl ControllerMonitor {
     /// Stores the result of the check, and reads what the other replicas have found. Returns the database's time.
     async fn sync(&mut self) -> StoreResult<Time> {
         let backoff = self.backoff();
-        let features = self.controller.features();
+        let responding = self.controller.judge();
         // A replica that does not reach the judge may remember an earlier one.
         let is_confirmed = matches!(self.checked, Some(CheckResult { fault: None }));
-        if let Some(named) = features.as_ref().filter(|_| is_confirmed || features != self.features) {
-            stored::store_features(&self.engine.pool, named).await?;
-            if self.features.is_some() && features != self.features {
+        if let Some(judge) = responding.filter(|_| is_confirmed || responding != self.stored_judge) {
+            stored::store_judge(&self.engine.pool, judge).await?;
+            if self.stored_judge.is_some() && responding != self.stored_judge {
                 // The judge was replaced, and the check records what it is now.
                 self.needs_check = true;
             }
-            self.features.clone_from(&features);
+            self.stored_judge = responding;
         }
         if let Some(CheckResult { fault }) = self.checked.clone() {
             let judge = self.own_fault.is_none().then(|| self.controller.judge().unwrap_or_default());

@@ -1,12 +1,14 @@
-//! How the dispatcher builds what it sends for an attempt: a typed job if the judge takes those, else heng's request.
+//! How the dispatcher builds what it sends for an attempt: a typed job for the judger, or else heng's request.
 
 use std::time::Duration;
 
 use judge_relay_controller::Request;
 use judge_relay_judging::job::run::StoredRun;
-use judge_relay_judging::job::{self, Envelope, Feature, Features, Origin};
+use judge_relay_judging::job::{self, Envelope, Feature, Origin};
 use judge_relay_judging::problem::stored::StoredRequest;
 use judge_relay_judging::problem::{Definition, Details, FileHash};
+use judge_relay_judging::site_languages::SiteLanguages;
+use judge_relay_protocol::controller::judge::JudgeKind;
 use judge_relay_protocol::heng::request::of_problem;
 use judge_relay_store::db::hidden_tenant::owner_of_submission;
 use judge_relay_store::delivery::attempts::ToSend;
@@ -19,62 +21,63 @@ use super::DispatcherState;
 const URL_MARGIN: Duration = Duration::from_secs(24 * 60 * 60);
 const NEWER_PROBLEM: &str =
     "a newer version of judge-relay uploaded the problem; update all replicas, then redrive the submission";
-const SEVERAL_FILES: &str = "the submission has several files, which this judge does not support; use the current \
+const SEVERAL_FILES: &str = "the submission has several files, which heng-controller does not support; use \
                              judge-relay judger and redrive the submission";
 
 impl DispatcherState {
     /// Builds the attempt's request. `stream` is the key of the lane's stream. The error says why the submission must
     /// be parked.
     pub(super) async fn build_request(&self, attempt: &ToSend, stream: &str) -> Result<Request, String> {
-        let build = |features: &Features| self.build_for(features, attempt, self.envelope(attempt, stream));
+        let build = |judge| self.build_for(judge, attempt, self.envelope(attempt, stream));
         let is_long_form = attempt.definition.is_none() && !attempt.submission.is_run();
-        let known = self.controller.features().or_else(|| is_long_form.then(Features::default));
-        if let Some(Ok(request)) = known.as_ref().map(build) {
+        let known = self.controller.judge().or(is_long_form.then_some(JudgeKind::Heng));
+        if let Some(Ok(request)) = known.map(build) {
             return Ok(request);
         }
         // The judge has not answered yet, or may have been replaced since its last answer.
         let fault = self.controller.check().await;
-        match build(&self.controller.features().unwrap_or_default()) {
+        match build(self.controller.judge().unwrap_or_default()) {
             // An outage parks nothing. The fault shows again in the POST, and no judge can misread a typed job.
-            Err(_) if fault.is_some() => build(&Features::all()),
+            Err(_) if fault.is_some() => build(JudgeKind::Judger),
             built => built,
         }
     }
 
-    fn build_for(&self, features: &Features, attempt: &ToSend, envelope: Envelope) -> Result<Request, String> {
+    fn build_for(&self, judge: JudgeKind, attempt: &ToSend, envelope: Envelope) -> Result<Request, String> {
         if attempt.submission.is_run() {
-            return self.build_run(features, &attempt.body, envelope);
+            return self.build_run(judge, attempt, envelope);
         }
         let Some(definition) = &attempt.definition else { return Ok(heng_request(attempt.body.clone(), envelope)) };
         let submission = StoredRequest::read(&attempt.body).ok_or("the stored request is damaged")?;
         let definition: Definition = serde_json::from_str(definition).map_err(|_| NEWER_PROBLEM)?;
-        if let Some(missing) = features.missing_for(&definition) {
-            return Err(format!(
-                "the problem needs {}, which this judge does not support; use the current judge-relay judger and \
-                 redrive the submission, or upload the problem without that and rejudge it",
-                missing.description()
-            ));
-        }
-        if submission.further_files.is_some() && !features.has(Feature::FurtherFiles) {
-            return Err(SEVERAL_FILES.to_owned());
-        }
         let url = |hash| self.file_url(submission.version, hash);
-        if !features.has(Feature::Jobs) {
+        if judge == JudgeKind::Heng {
+            if let Some(missing) = Feature::needed_by(&definition) {
+                return Err(format!(
+                    "the problem needs {}, which heng-controller does not support; use judge-relay judger and \
+                     redrive the submission, or upload the problem without that and rejudge it",
+                    missing.description()
+                ));
+            }
+            if submission.further_files.is_some() {
+                return Err(SEVERAL_FILES.to_owned());
+            }
             return Ok(heng_request(of_problem::build(&definition, &submission, url)?, envelope));
         }
         let details = attempt.details.as_deref().unwrap_or("{}");
         let details: Details = serde_json::from_str(details).map_err(|_| NEWER_PROBLEM)?;
-        Ok(Request::Job(Box::new(job::build(envelope, &definition, &details, &submission, url))))
+        let site = site_languages(attempt)?;
+        Ok(Request::Job(Box::new(job::build(envelope, &definition, &details, &submission, &site, url))))
     }
 
-    fn build_run(&self, features: &Features, stored: &str, envelope: Envelope) -> Result<Request, String> {
+    fn build_run(&self, judge: JudgeKind, attempt: &ToSend, envelope: Envelope) -> Result<Request, String> {
         let run: StoredRun =
-            serde_json::from_str(stored).map_err(|_| "a newer version of judge-relay began the run")?;
-        let of_problem = run.problem.as_ref().and_then(|problem| features.missing_for(&problem.definition));
-        if let Some(missing) = of_problem.or(Some(run.needed_feature()).filter(|needed| !features.has(*needed))) {
-            return Err(format!("the run needs {}, which this judge does not support", missing.description()));
+            serde_json::from_str(&attempt.body).map_err(|_| "a newer version of judge-relay began the run")?;
+        if judge == JudgeKind::Heng {
+            return Err("heng-controller does not support runs".to_owned());
         }
-        Ok(Request::Job(Box::new(run.into_job(envelope, |version, hash| self.file_url(version, hash)))))
+        let site = site_languages(attempt)?;
+        Ok(Request::Job(Box::new(run.into_job(envelope, &site, |version, hash| self.file_url(version, hash)))))
     }
 
     fn file_url(&self, version: Uuid, hash: FileHash) -> String {
@@ -98,6 +101,11 @@ impl DispatcherState {
         let callbacks = self.controller.callbacks(attempt.submission, attempt.generation, attempt.judge_id);
         Envelope { id: attempt.judge_id.0, origin, callbacks }
     }
+}
+
+fn site_languages(attempt: &ToSend) -> Result<SiteLanguages, &'static str> {
+    let stored = attempt.site_languages.as_deref().unwrap_or("{}");
+    serde_json::from_str(stored).map_err(|_| "the stored languages are damaged; redrive the submission")
 }
 
 fn heng_request(text: String, Envelope { origin, callbacks, .. }: Envelope) -> Request {

@@ -11,9 +11,9 @@ use judge_relay_base::jitter;
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_controller::Request;
-use judge_relay_judging::job::Feature;
 use judge_relay_protocol::controller::ControllerModel;
 use judge_relay_protocol::controller::answer::{Answer, RequestFault};
+use judge_relay_protocol::controller::judge::JudgeKind;
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::submission::NoNeed;
 use judge_relay_store::delivery::attempts::{self, Begun, JudgingRequest, SendOutcome, Sent, ToSend};
@@ -229,7 +229,7 @@ impl DispatcherState {
             Err(why) => return ended(SendOutcome::Refused(why), None, Duration::ZERO),
         };
         let started = Instant::now();
-        let features = self.controller.features();
+        let judge = self.controller.judge();
         let known_fault = self.faults.borrow().blocking().cloned();
         KillPoint::Begun.pass();
         let Some(answer) = self.controller.unless_abandoned(catch_item(self.controller.send(&request))).await else {
@@ -250,11 +250,11 @@ impl DispatcherState {
             self.engine.addresses.post_timed_out.tell(PostTimedOut);
         }
         let fault = if answer.needs_check() { self.fault_behind(&answer).await } else { None };
-        if matches!(request, Request::Job(_)) && answer.needs_check() && self.controller.features() != features {
-            let why = "the judge was replaced by one with other features".to_owned();
+        if matches!(request, Request::Job(_)) && answer.needs_check() && self.controller.judge() != judge {
+            let why = "the judge was replaced by one of another kind".to_owned();
             return ended(SendOutcome::Unavailable(why), http_status, took);
         }
-        let outcome = if features.is_some_and(|all| all.has(Feature::Jobs)) {
+        let outcome = if judge == Some(JudgeKind::Judger) {
             answer.outcome_at_judger(fault.as_ref())
         } else {
             answer.outcome(fault.as_ref())

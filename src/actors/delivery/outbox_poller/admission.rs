@@ -18,12 +18,12 @@ impl OutboxPoller {
     pub(super) async fn waiting_lanes(&self) -> anyhow::Result<Vec<WaitingLane>> {
         let waiting: Vec<&DestinationLine> = self.lines.lanes().filter(|lane| !lane.line.is_empty()).collect();
         let destinations: Vec<Destination> = waiting.iter().map(|lane| lane.destination.clone()).collect();
-        let lengths = self.engine.streams.lengths(&destinations).await?;
+        let lengths = self.resources.streams.lengths(&destinations).await?;
         let mut lanes = Vec::new();
         for (lane, entries) in waiting.into_iter().zip(lengths) {
             let mut users = Vec::new();
             if let Some((name, listing)) = lane.destination.lane().zip(self.publishing.listing()) {
-                users = outbox::jobs_by_user(&self.engine.pool, name, &lane.line, entries, listing).await?;
+                users = outbox::jobs_by_user(&self.resources.pool, name, &lane.line, entries, listing).await?;
             }
             let admission = self.publishing.admission(entries, &users);
             lanes.push(WaitingLane { destination: lane.destination.clone(), weight: lane.weight, admission });

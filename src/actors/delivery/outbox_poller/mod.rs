@@ -12,23 +12,27 @@ mod event_limit;
 mod pace;
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use actix::Addr;
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_config::Config;
+use judge_relay_operations::delivery::health::Health;
 use judge_relay_protocol::Destination;
-use judge_relay_protocol::flow::{Admission, Flow, Publishing};
+use judge_relay_protocol::flow::{Admission, Bounds, Flow, Publishing};
 use judge_relay_protocol::shares::{Claimant, share};
-use judge_relay_store::StoreResult;
 use judge_relay_store::delivery::outbox::{Claim, Leased, Lines};
+use judge_relay_store::{Pool, StoreResult};
+use judge_relay_stream::Streams;
 use judge_relay_supervision::Progress;
 use tokio::time::Instant;
+use uuid::Uuid;
 
 use self::admission::WaitingLane;
 use self::event_limit::EventLimit;
 use self::pace::{Claimed, POLL_INTERVAL_MAX, Throttle};
+use crate::actors::addresses::Address;
 use crate::actors::delivery::stream_publisher::StreamPublisher;
 use crate::actors::periodic::{Periodic, Schedule};
 use crate::actors::{Backlog, DispatcherStatus, Engine, OutboxScanned, PublishBatch, Receives};
@@ -38,9 +42,40 @@ pub const NAME: &str = "OutboxPoller";
 /// The time limit for the publisher's answer.
 const PUBLISH_LIMIT: Duration = Duration::from_secs(8);
 
+/// Everything that the actor uses: stores, addresses, shared state and settings.
+pub struct Resources {
+    pool: Pool,
+    streams: Streams,
+    /// The owner of the leases.
+    instance: Uuid,
+    backlog: Address<Backlog>,
+    has_backlog: Arc<AtomicBool>,
+    health: Arc<Health>,
+    batch: usize,
+    lease: Duration,
+    in_flight: Bounds,
+}
+
+impl Resources {
+    /// The actor's part of the engine.
+    pub fn of(engine: &Engine) -> Resources {
+        Resources {
+            pool: engine.pool.clone(),
+            streams: engine.streams.clone(),
+            instance: engine.instance,
+            backlog: engine.addresses.backlog.clone(),
+            has_backlog: Arc::clone(&engine.has_backlog),
+            health: Arc::clone(&engine.health),
+            batch: engine.config.pace.batch,
+            lease: engine.config.pace.lease,
+            in_flight: engine.config.pace.in_flight,
+        }
+    }
+}
+
 /// The actor.
 pub struct OutboxPoller {
-    engine: Arc<Engine>,
+    resources: Resources,
     publisher: Addr<StreamPublisher>,
     /// Whose turn it is in each destination.
     lines: Lines,
@@ -93,10 +128,10 @@ impl Receives<OutboxScanned> for OutboxPoller {
 
 impl OutboxPoller {
     /// An actor that publishes through `publisher`.
-    pub fn new(engine: Arc<Engine>, publisher: Addr<StreamPublisher>) -> OutboxPoller {
+    pub fn new(resources: Resources, publisher: Addr<StreamPublisher>) -> OutboxPoller {
         OutboxPoller {
-            publishing: Flow::new(engine.config.pace.in_flight).to_publish(),
-            engine,
+            publishing: Flow::new(resources.in_flight).to_publish(),
+            resources,
             publisher,
             lines: Lines::default(),
             is_changing_lines: false,
@@ -109,9 +144,10 @@ impl OutboxPoller {
 
     /// Claims as many events as Redis has room for and as many job rows as the lanes admit, and has them published.
     pub async fn publish_due(&mut self) -> anyhow::Result<Progress> {
-        let batch = self.engine.config.pace.batch;
+        let batch = self.resources.batch;
         if self.last_batch == LastBatch::Failed {
-            self.engine.streams.takes_writes().await.inspect_err(|error| self.engine.health.redis_rejected(error))?;
+            let Resources { streams, health, .. } = &self.resources;
+            streams.takes_writes().await.inspect_err(|error| health.redis_rejected(error))?;
             self.last_batch = LastBatch::Succeeded;
         }
         let claimed_at = Instant::now();
@@ -119,11 +155,11 @@ impl OutboxPoller {
             self.lines = Lines::default();
         }
         self.is_changing_lines = true;
-        self.lines.refresh(&self.engine.pool).await?;
+        self.lines.refresh(&self.resources.pool).await?;
         self.report_backlog();
         // One broken stream must not stop the others, so the errors of `events` and `lanes` are returned last.
         let events = match self.lines.has_events() {
-            true => self.event_limit.rows(&self.engine.streams, batch).await,
+            true => self.event_limit.rows(&self.resources.streams, batch).await,
             false => Ok(0),
         };
         let event_rows = events.as_ref().copied().unwrap_or(0);
@@ -135,7 +171,7 @@ impl OutboxPoller {
             return Ok(events.map(|_| Progress::Idle)?);
         }
         let mut lanes = self.waiting_lanes().await;
-        let mut claim = Claim::new(self.engine.instance, self.engine.config.pace.lease);
+        let mut claim = Claim::new(self.resources.instance, self.resources.lease);
         match self.fill(&mut claim, event_rows, lanes.as_deref_mut().unwrap_or_default()).await {
             // An error would leave the leased rows unpublished until their leases expire.
             Err(error) if !claim.rows.is_empty() => {
@@ -153,9 +189,9 @@ impl OutboxPoller {
     }
 
     fn report_backlog(&self) {
-        let has_backlog = self.lines.lanes().any(|lane| lane.line.has_rows(self.engine.config.pace.batch));
-        self.engine.has_backlog.store(has_backlog, Ordering::Relaxed);
-        self.engine.addresses.backlog.tell(Backlog(has_backlog));
+        let has_backlog = self.lines.lanes().any(|lane| lane.line.has_rows(self.resources.batch));
+        self.resources.has_backlog.store(has_backlog, Ordering::Relaxed);
+        self.resources.backlog.tell(Backlog(has_backlog));
     }
 
     /// Divides a batch among the lanes by weight. What a lane does not use goes to the others.
@@ -167,7 +203,7 @@ impl OutboxPoller {
         }
         let turn = self.turn;
         self.turn = turn.wrapping_add(1);
-        let mut left = self.engine.config.pace.batch;
+        let mut left = self.resources.batch;
         let mut events = Some((Destination::EVENTS, Admission::of_any(event_rows)));
         loop {
             let claimants: Vec<_> =
@@ -181,7 +217,7 @@ impl OutboxPoller {
                 return Ok(());
             }
             let before = claim.rows.len();
-            claim.take(&self.engine.pool, &mut self.lines, &admissions).await?;
+            claim.take(&self.resources.pool, &mut self.lines, &admissions).await?;
             let rows = &claim.rows[before..];
             for (lane, share) in lanes.iter_mut().zip(shares) {
                 let own: Vec<_> = rows.iter().filter(|row| row.destination == lane.destination).collect();
@@ -214,7 +250,7 @@ impl OutboxPoller {
         if rows.is_empty() {
             return Ok(0);
         }
-        let batch = PublishBatch { rows, claimed_at, lease: self.engine.config.pace.lease };
+        let batch = PublishBatch { rows, claimed_at, lease: self.resources.lease };
         let report = self.publisher.send(batch).timeout(PUBLISH_LIMIT).await?;
         if let Some(why) = report.outage {
             self.last_batch = LastBatch::Failed;

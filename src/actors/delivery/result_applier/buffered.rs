@@ -75,7 +75,7 @@ impl ApplyQueue {
         reader.read_count = (count / 2).max(1);
         let round = self.apply_next(reader, count).await?;
         if matches!(round, Round::Applied | Round::Drained) {
-            reader.read_count = (count * 2).min(self.engine.config.pace.batch);
+            reader.read_count = (count * 2).min(self.resources.batch);
         }
         match round {
             Round::Applied | Round::PartlyApplied => Ok(Progress::More),
@@ -89,15 +89,15 @@ impl ApplyQueue {
     /// Reads and applies up to `count` buffered finishes.
     async fn apply_next(&self, reader: &mut BufferReader, count: usize) -> anyhow::Result<Round> {
         // A count of one means that larger reads failed. Use the longer timeout, or this read could fail for ever too.
-        let patient = (count == 1).then(|| self.engine.streams.patient());
-        let streams = patient.as_ref().unwrap_or(&self.engine.streams);
+        let patient = (count == 1).then(|| self.resources.streams.patient());
+        let streams = patient.as_ref().unwrap_or(&self.resources.streams);
         // Until this pass succeeds, assume that its entries remain in the pending list.
         let source = std::mem::replace(&mut reader.next_read, NextRead::all_pending());
         let read = match &source {
             NextRead::Pending { after } => {
-                streams.read_own(&self.engine.consumer(), &Destination::RESULTS, after, count).await
+                streams.read_own(&self.resources.consumer, &Destination::RESULTS, after, count).await
             }
-            NextRead::New => streams.read_new(&self.engine.consumer(), &[(Destination::RESULTS, count)]).await,
+            NextRead::New => streams.read_new(&self.resources.consumer, &[(Destination::RESULTS, count)]).await,
         };
         let entries = match read {
             Ok(entries) => entries,
@@ -134,7 +134,7 @@ impl ApplyQueue {
         let mut finishes = Vec::new();
         let mut readable = Vec::new();
         let mut done = Vec::new();
-        let now_ms = self.engine.streams.now_ms().await?;
+        let now_ms = self.resources.streams.now_ms().await?;
         for entry in entries {
             match BufferedFinish::read(entry) {
                 Ok(finish) => {
@@ -152,7 +152,7 @@ impl ApplyQueue {
                         payload: Some(entry.to_json()),
                         submission: None,
                     };
-                    dead_letters::keep(&self.engine.pool, &dead_letter).await?;
+                    dead_letters::keep(&self.resources.pool, &dead_letter).await?;
                     done.push(entry);
                 }
             }
@@ -161,7 +161,7 @@ impl ApplyQueue {
         KillPoint::BufferedApplied.pass();
         // An entry is acknowledged only after its effect is committed.
         done.extend(readable.iter().zip(&effects).filter(|(_, effect)| effect.is_some()).map(|(entry, _)| *entry));
-        self.engine.streams.ack_entries(done.into_iter()).await?;
+        self.resources.streams.ack_entries(done.into_iter()).await?;
         Ok(if effects.contains(&None) { Round::PartlyApplied } else { Round::Applied })
     }
 }

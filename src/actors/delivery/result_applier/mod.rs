@@ -23,7 +23,9 @@ use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use judge_relay_base::kill_point::KillPoint;
-use judge_relay_store::delivery::judge_results::Incoming;
+use judge_relay_store::Pool;
+use judge_relay_store::delivery::judge_results::{Incoming, ResultRules};
+use judge_relay_stream::Streams;
 use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
@@ -32,7 +34,10 @@ use self::buffered::BUFFER_POLL;
 pub use self::buffered::BufferReader;
 pub(in crate::actors) use self::buffered::from_stream;
 use self::pace::{Ended, GroupCommit};
-use crate::actors::{ApplyResult, Effect, Engine, NotApplied, policy};
+use crate::actors::addresses::Address;
+use crate::actors::errors::ActorErrors;
+use crate::actors::recovery::loss_detector::Evidence;
+use crate::actors::{ApplyResult, CallbackNews, Effect, Engine, NotApplied, Wake, policy};
 
 /// The actor's name.
 pub const NAME: &str = "ResultApplier";
@@ -48,6 +53,44 @@ pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
     policy.passes.limit = Duration::from_secs(30);
     policy.passes.back_off_max = Duration::from_secs(1);
     policy.checked()
+}
+
+/// Everything that the actor uses: stores, addresses, shared state and settings.
+#[derive(Clone)]
+pub struct Resources {
+    pool: Pool,
+    streams: Streams,
+    consumer: String,
+    callback_news: Address<CallbackNews>,
+    dispatcher: Address<Wake>,
+    event_log: Address<Wake>,
+    poller: Address<Wake>,
+    logged: Arc<Notify>,
+    evidence: Arc<Evidence>,
+    errors: Arc<ActorErrors>,
+    batch: usize,
+    rules: ResultRules,
+}
+
+impl Resources {
+    /// The actor's part of the engine.
+    pub fn of(engine: &Engine) -> Resources {
+        let pace = &engine.config.pace;
+        Resources {
+            pool: engine.pool.clone(),
+            streams: engine.streams.clone(),
+            consumer: engine.consumer(),
+            callback_news: engine.addresses.callback_news.clone(),
+            dispatcher: engine.addresses.dispatcher.clone(),
+            event_log: engine.addresses.event_log.clone(),
+            poller: engine.addresses.poller.clone(),
+            logged: Arc::clone(&engine.logged),
+            evidence: Arc::clone(&engine.evidence),
+            errors: Arc::clone(&engine.errors),
+            batch: pace.batch,
+            rules: ResultRules { budget: pace.budget, retry: pace.retry, streak_max: pace.streak_max },
+        }
+    }
 }
 
 /// The actor.
@@ -66,7 +109,7 @@ struct Waiting {
 
 /// The finishes that wait for the next transaction. Their senders or the stream still hold a copy.
 pub struct ApplyQueue {
-    engine: Arc<Engine>,
+    resources: Resources,
     /// In a cell, because the handler adds to it while a pass waits for PostgreSQL.
     waiting: RefCell<VecDeque<Waiting>>,
     /// Notified when a finish is queued.
@@ -75,8 +118,8 @@ pub struct ApplyQueue {
 
 impl ApplyQueue {
     /// Creates an empty queue.
-    pub fn new(engine: Arc<Engine>) -> ApplyQueue {
-        ApplyQueue { engine, waiting: RefCell::default(), queued: Notify::new() }
+    pub fn new(resources: Resources) -> ApplyQueue {
+        ApplyQueue { resources, waiting: RefCell::default(), queued: Notify::new() }
     }
 
     /// One pass: applies the queued finishes, then those that were buffered in Redis.
@@ -113,7 +156,7 @@ impl ApplyQueue {
 
     /// Applies queued finishes, including those that arrive meanwhile.
     async fn apply_queued(&self) -> anyhow::Result<()> {
-        let pace = GroupCommit::new(self.engine.config.pace.batch);
+        let pace = GroupCommit::new(self.resources.batch);
         let mut running = FuturesUnordered::new();
         let mut failure = None;
         let waiting = || self.waiting.borrow().len();
@@ -147,7 +190,7 @@ impl ApplyQueue {
             }
             bytes += next.finish.body.len();
             taken.push(next);
-            if taken.len() >= self.engine.config.pace.batch || bytes >= BATCH_BYTES_MAX {
+            if taken.len() >= self.resources.batch || bytes >= BATCH_BYTES_MAX {
                 break;
             }
         }
@@ -169,7 +212,7 @@ impl ApplyQueue {
             // All callers have timed out, so every finish will arrive again. Applying it now would only cause a
             // duplicate.
             _ = join_all(answers.iter_mut().map(Answer::closed)) => {
-                self.engine.errors.note_timeout(NAME, "PostgreSQL did not store the results in time");
+                self.resources.errors.note_timeout(NAME, "PostgreSQL did not store the results in time");
                 anyhow::bail!("all callers timed out")
             }
         };
@@ -196,8 +239,8 @@ impl ApplyQueue {
 
 impl ResultApplier {
     /// An actor with an empty queue.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> ResultApplier {
-        ResultApplier { handle, queue: Rc::new(ApplyQueue::new(engine)) }
+    pub fn new(handle: ActorHandle, resources: Resources) -> ResultApplier {
+        ResultApplier { handle, queue: Rc::new(ApplyQueue::new(resources)) }
     }
 }
 
@@ -206,7 +249,7 @@ impl Actor for ResultApplier {
 
     fn started(&mut self, ctx: &mut Self::Context) {
         let queue = Rc::clone(&self.queue);
-        let mut reader = BufferReader::new(queue.engine.config.pace.batch);
+        let mut reader = BufferReader::new(queue.resources.batch);
         PassLoop::spawn(&self.handle, ctx, async move || queue.pass(&mut reader).await);
     }
 }
@@ -214,7 +257,7 @@ impl Actor for ResultApplier {
 impl Supervised for ResultApplier {
     fn restarting(&mut self, _: &mut Self::Context) {
         // Waiting callers get no answer, so they retry or buffer their finishes.
-        self.queue = Rc::new(ApplyQueue::new(Arc::clone(&self.queue.engine)));
+        self.queue = Rc::new(ApplyQueue::new(self.queue.resources.clone()));
     }
 }
 

@@ -8,7 +8,7 @@ use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::flow::limit::{News, Start};
 use judge_relay_protocol::submission::Applied;
 use judge_relay_store::delivery::dead_letters::DeadEntry;
-use judge_relay_store::delivery::judge_results::{self, Incoming, ResultRules, Via};
+use judge_relay_store::delivery::judge_results::{self, Incoming, Via};
 use judge_relay_store::{StoreError, StoreResult};
 use tokio::time::Instant;
 
@@ -29,11 +29,6 @@ fn may_hit_only_some(error: &StoreError) -> bool {
 }
 
 impl ApplyQueue {
-    fn rules(&self) -> ResultRules {
-        let pace = &self.engine.config.pace;
-        ResultRules { budget: pace.budget, retry: pace.retry, streak_max: pace.streak_max }
-    }
-
     /// Applies finishes together, or one by one if that fails. The result has `None` for a finish that must be tried
     /// again. An error means that PostgreSQL is unavailable.
     pub async fn apply(&self, incoming: &[Incoming]) -> StoreResult<Vec<Option<Effect>>> {
@@ -66,7 +61,7 @@ impl ApplyQueue {
                 );
                 if incoming.via == Via::Stream {
                     // While new entries keep arriving, only PelReaper tries it again.
-                    self.engine.errors.note_after_wait(NAME, &error, incoming.age + pel_reaper::MARGIN);
+                    self.resources.errors.note_after_wait(NAME, &error, incoming.age + pel_reaper::MARGIN);
                 }
                 Ok(None)
             }
@@ -76,15 +71,14 @@ impl ApplyQueue {
 
     /// Applies the finishes in one transaction, then wakes the actors that have work because of it.
     async fn transaction(&self, incoming: &[Incoming]) -> StoreResult<Vec<Effect>> {
-        let pool = &self.engine.pool;
+        let pool = &self.resources.pool;
         let started = Instant::now();
-        let rules = self.rules();
-        let work = judge_results::apply(pool, incoming, &rules, jitter::fraction());
+        let work = judge_results::apply(pool, incoming, &self.resources.rules, jitter::fraction());
         let done = isolation::limited(pool, transaction_limit(incoming), work).await;
         let longest_wait = || incoming.iter().map(|finish| finish.age).max().unwrap_or_default();
         let done = done.inspect_err(|error| {
             let wait = if may_hit_only_some(error) { longest_wait() } else { Duration::ZERO };
-            self.engine.errors.note_after_wait(NAME, error, wait);
+            self.resources.errors.note_after_wait(NAME, error, wait);
         })?;
         METRICS.apply_seconds.observe(started.elapsed().as_secs_f64());
         for first in &done.first_verdicts {
@@ -92,27 +86,26 @@ impl ApplyQueue {
         }
         let ended = self.count(incoming, &done.applied);
         let bare_verdicts = count_bare_verdicts(incoming, &done.applied, &done.starts);
-        let addresses = &self.engine.addresses;
         let has_starts = !done.starts.is_empty();
         let news = News { bare_verdicts, starts: done.starts, ..News::default() };
         let finished = incoming.iter().map(|finish| finish.judge_id).collect();
-        addresses.callback_news.tell(CallbackNews { news, ended: finished });
+        self.resources.callback_news.tell(CallbackNews { news, ended: finished });
         if has_starts || ended > 0 {
-            addresses.dispatcher.wake();
+            self.resources.dispatcher.wake();
         }
         if ended > 0 {
-            addresses.event_log.wake();
-            addresses.poller.wake();
+            self.resources.event_log.wake();
+            self.resources.poller.wake();
         }
         // HTTP requests that wait for a result are woken when an event is logged. A run has no event in the log, so the
         // applier wakes them itself.
         if incoming.iter().any(|finish| finish.submission.is_run()) {
-            self.engine.logged.notify_one();
+            self.resources.logged.notify_one();
         }
         METRICS.results_not_kept_total.inc_by(done.not_kept as u64);
         for (finish, applied) in incoming.iter().zip(&done.applied) {
             if *applied == Applied::Unknown {
-                self.engine.evidence.note_unknown(finish.submission, "callback");
+                self.resources.evidence.note_unknown(finish.submission, "callback");
             }
         }
         Ok(done.applied.into_iter().map(Effect::Applied).collect())
@@ -158,7 +151,7 @@ impl ApplyQueue {
             payload: Some(incoming.body.to_vec()),
             submission: Some((incoming.submission, incoming.generation)),
         };
-        isolation::dead_letter(&self.engine.pool, dead_letter).await
+        isolation::dead_letter(&self.resources.pool, dead_letter).await
     }
 }
 

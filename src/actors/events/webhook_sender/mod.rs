@@ -3,8 +3,12 @@
 //! Boundary: the request may or may not have reached the receiver.
 //! Takes: new events, due deliveries and test events.
 //! Leaves: a lease before each request, and the result after it.
-//! If it dies here: the lease ends, and any replica sends the event again with the same id.
-//! Poison: an event that fails while others succeed is parked and retried hourly. Until then only its own aggregate waits.
+//! If it dies here: the delivery's lease expires, and any replica can resend the event with the same ID.
+//! Poison: an event that fails while others succeed is parked and retried hourly. Only its own aggregate waits for it.
+//!
+//! Any replica can serve an endpoint, and it leases deliveries while holding the endpoint's row lock. To keep a
+//! submission's events in order, only one of its deliveries is leased at a time. An event stays in `event_log` for as
+//! long as it has a delivery, even after the log's start has moved past it.
 
 pub mod client;
 

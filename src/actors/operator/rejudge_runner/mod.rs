@@ -3,9 +3,19 @@
 //! Boundary: a batch is only partly done.
 //! Takes: unfinished batches and replays: first their selection, then as many waiting items as their limit allows.
 //! Leaves: the selection copied into items; new generations or requeued events, committed with their items' state.
-//! If it dies here: the next pass continues from the batch's rows; an item is started and marked atomically.
-//! Poison: an item that cannot be started is marked as failed with the reason; the others continue.
+//! If it dies here: the next loop iteration continues from the batch's rows. An item is started and marked as started
+//! in the same transaction.
+//! Poison: an item that can't be started is marked as `failed`, with the reason, and the other items continue.
+//!
+//! Each rejudge or replay is a *batch* with one *item* per selected submission. The runner begins by copying the
+//! selection into items. Otherwise, a filter such as `--verdict wrong_answer` would match different submissions each
+//! time, because the batch itself changes their verdicts.
+//!
+//! When you create, resume or apply a batch over HTTP or in the dashboard, the replica wakes its runner. If you use a
+//! command, a runner finds the batch within 2 seconds. After starting items of a batch with up to 100 submissions, the
+//! runner polls quickly for 10 seconds, so that the batch ends soon after its last verdict.
 
+mod pace;
 mod replays;
 
 use std::sync::Arc;
@@ -17,7 +27,9 @@ use judge_relay_store::delivery::judge_results::ResultRules;
 use judge_relay_store::operator::rejudge_batches::work::{self, OpenBatch};
 use judge_relay_store::operator::rejudge_batches::{repeats, shadows};
 use judge_relay_supervision::Progress;
+use tokio::time::Instant;
 
+use self::pace::SmallBatches;
 use crate::actors::Engine;
 use crate::actors::isolation::{Suspended, caught};
 use crate::actors::periodic::{Periodic, Schedule};
@@ -30,8 +42,8 @@ const EVERY: Duration = Duration::from_secs(1);
 const NEXT_PAGE_AFTER: Duration = Duration::from_millis(50);
 /// How many active batches of each lane one pass looks at.
 const BATCHES: i32 = 20;
-/// Submissions selected in one transaction.
-const SELECTED_TOGETHER: i32 = 1_000;
+/// Submissions that one transaction of a selection scans.
+const SCANNED_TOGETHER: i32 = 5_000;
 /// Verdicts of shadows applied in one transaction; each may have a result of ten megabytes.
 const APPLIED_TOGETHER: i32 = 20;
 /// Shadows cancelled in one transaction.
@@ -44,12 +56,16 @@ pub struct RejudgeRunner {
     page: u32,
     /// The passes since the last one that found work or rested.
     empty_passes: i64,
+    /// When a small batch last moved, while one is running.
+    small_moved_at: Option<Instant>,
     suspended: Suspended,
 }
 
 /// What a pass has found.
 struct Visit {
     has_moved: bool,
+    /// Whether a small batch is running, and whether one has moved.
+    small: SmallBatches,
     /// How many passes it takes to look at every batch.
     pages: i64,
 }
@@ -62,7 +78,7 @@ impl Visit {
 
 impl RejudgeRunner {
     pub fn new(engine: Arc<Engine>) -> RejudgeRunner {
-        RejudgeRunner { engine, page: 0, empty_passes: 0, suspended: Suspended::default() }
+        RejudgeRunner { engine, page: 0, empty_passes: 0, small_moved_at: None, suspended: Suspended::default() }
     }
 }
 
@@ -73,12 +89,19 @@ impl Periodic for RejudgeRunner {
         let page = self.page;
         self.page = page.wrapping_add(1);
         let visit = pass_over(&self.engine, page, &mut self.suspended).await?;
+        self.small_moved_at = match visit.small {
+            SmallBatches::Absent => None,
+            SmallBatches::Waiting => self.small_moved_at,
+            SmallBatches::Moved => Some(Instant::now()),
+        };
         self.empty_passes += 1;
         if !visit.has_moved && self.empty_passes < visit.pages {
             return Ok(Progress::Little(NEXT_PAGE_AFTER));
         }
         self.empty_passes = 0;
-        Ok(visit.progress())
+        // With several pages of batches, additional passes would cost too much.
+        let moved_at = self.small_moved_at.filter(|_| !visit.has_moved && visit.pages == 1);
+        Ok(moved_at.and_then(|at| pace::pause_for_small_batch(at.elapsed())).map_or(visit.progress(), Progress::Little))
     }
 }
 
@@ -99,11 +122,15 @@ async fn pass_over(engine: &Engine, page: u32, suspended: &mut Suspended) -> any
 /// One step of every batch, so that a long one does not delay a short one. A batch that fails does not stop the others.
 async fn batches(engine: &Engine, page: u32, suspended: &mut Suspended) -> anyhow::Result<Visit> {
     let open = work::open(&engine.pool, BATCHES, page).await?;
-    let mut visit = Visit { has_moved: false, pages: open.iter().map(|batch| batch.pages).max().unwrap_or(1) };
+    let pages = open.iter().map(|batch| batch.pages).max().unwrap_or(1);
+    let mut visit = Visit { has_moved: false, small: SmallBatches::Absent, pages };
     let mut error = None;
     for batch in open {
         match suspended.step(batch.id, step(engine, &batch)).await {
-            Ok(has_moved) => visit.has_moved |= has_moved,
+            Ok(has_moved) => {
+                visit.has_moved |= has_moved;
+                visit.small = visit.small.max(SmallBatches::of(&batch, has_moved));
+            }
             Err(failed) => error = error.or(Some(anyhow::anyhow!("batch {}: {failed}", batch.id))),
         }
     }
@@ -127,8 +154,11 @@ async fn step(engine: &Engine, batch: &OpenBatch) -> Result<bool, StoreError> {
     } else if batch.is_selected {
         begin_next(&engine.pool, batch.id, batch.patch.as_deref()).await? > 0
     } else {
-        work::select(&engine.pool, batch.id, SELECTED_TOGETHER).await?.is_some()
+        work::select(&engine.pool, batch.id, SCANNED_TOGETHER).await?.is_some()
     };
+    if moved && batch.is_selected {
+        engine.addresses.poller.wake();
+    }
     if work::finish(&engine.pool, batch.id).await? {
         log::info!("{NAME}: batch {} is finished", batch.id);
     }

@@ -3,8 +3,11 @@
 //! Boundary: PostgreSQL no longer has data that it committed.
 //! Takes: the copies of the watermark in Redis and in this process, and the finishes that this process has confirmed.
 //! Leaves: the next watermark and its copies; after a loss its time range, the missing submissions, and lost results due again.
-//! If it dies here: a copy is replaced only after its check, and every step of a repair can be repeated.
-//! Poison: a stream entry that names no submission is skipped.
+//! If it dies here: the detector finds the same loss, because it updates a copy only after comparing it with the
+//! database. Every step of a repair is safe to redo.
+//! Poison: a stream entry that doesn't name a submission is skipped.
+//!
+//! It compares the database's watermark with copies in Redis and in memory.
 
 mod evidence;
 mod position;

@@ -21,7 +21,7 @@ pub(super) async fn release(engine: &Engine, judge: JudgeKind, watch: &Watch<'_>
     let evidence = controller::roster(&engine.pool).await?.evidence;
     let lacked = match (judge, watch.queue.at_last_report()) {
         (JudgeKind::Judger, Queue::Jobs(report, waiting)) => {
-            all_missing(waiting, &evidence, watch.now).map(|missing| (report.at, missing))
+            Some((report.at, all_missing(waiting, &evidence, watch.now)))
         }
         // Also if heng-controller has replaced the judger that wrote the report.
         _ => None,

@@ -4,8 +4,24 @@
 //! Boundary: open work is neither queued nor at the judge, and no error has reported it.
 //! Takes: missing streams, groups and entries, jobs that the controller has lost, and orphaned submissions.
 //! Leaves: the loss recorded, the stream created, new intents for unfinished work, and lost events due again with their ids.
-//! If it dies here: the next pass finds the same; every change is a compare-and-set.
-//! Poison: an attempt that cannot be closed, even alone, becomes a dead letter; an exhausted budget parks the submission.
+//! If it dies here: the next loop iteration finds the same lost work. Every change is a compare-and-set, so it's safe
+//! to redo.
+//! Poison: if PostgreSQL refuses to close an attempt, the error is recorded in a dead letter. A submission that has
+//! used up its attempts, or whose job keeps crashing the judger, is parked.
+//!
+//! Reconciler never sends anything itself. It only makes outbox rows due, which it does in these cases:
+//!
+//! * Redis has lost a stream or an entry.
+//! * A replica died while it was sending an attempt.
+//! * The judge has lost a job.
+//! * The language or test data that a deferred job needs is available again.
+//! * A PostgreSQL crash has reset a row to unpublished. This can happen because the update that marks a row as
+//!   published commits asynchronously.
+//! * An open submission has neither an outbox row nor an attempt, which only happens if someone edits the tables by
+//!   hand.
+//!
+//! If a language or a problem's test data keeps failing, submissions wait until it's fixed. A run is different, because
+//! a person is waiting for it, so Reconciler ends it after 15 seconds.
 
 mod buffered;
 mod deadlines;

@@ -133,8 +133,8 @@ fn outcome_of(child: Child) -> String {
 async fn blocked(database: &TestDatabase) -> (NamedTempFile, tokio_postgres::Client) {
     let (file, other) = (NamedTempFile::new().unwrap(), connect(&database.stores.database_url).await);
     std::fs::write(&file, HEADER.to_owned() + &many(1_100)).unwrap();
-    let take = "begin; insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
-                values (gen_random_uuid(), 'tenant', '1050', sha256(''), 'u0', 'p0', 'default')";
+    let take = "begin; insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane)
+                values (gen_random_uuid(), 'tenant', '1050', 'u0', 'p0', 'default')";
     other.batch_execute(take).await.unwrap();
     (file, other)
 }

@@ -55,6 +55,24 @@ async fn the_imported_verdict_counts_until_there_is_a_live_one() {
 }
 
 #[tokio::test]
+async fn a_disqualification_covers_an_import_and_lifting_it_restores_only_the_live_submission() {
+    let database = TestDatabase::fresh().await;
+    database
+        .execute(&format!(
+            "insert into disqualifications (id, tenant, user_id, contest_id, course_id, created_by)
+         values (gen_random_uuid(), '{}', 'ann', '', '', 'bob')",
+            crate::harness::seed::TENANT
+        ))
+        .await;
+    import(&database, ACCEPTED_ROW, &[]);
+    assert_eq!(database.row("select count(*) from problem_stats_now where submits > 0").await, "0");
+    database.judged(resent("key"), "Accepted").await;
+    assert_eq!(json_of(&database, &["reinstate", "--user", "ann", "--json"]).0["submissions"], 1);
+    assert_eq!(database.row(COUNTED).await, "1 1");
+    assert_consistent(&database).await;
+}
+
+#[tokio::test]
 async fn an_exclusion_passes_to_the_live_submission() {
     let database = TestDatabase::fresh().await;
     import(&database, ACCEPTED_ROW, &[]);

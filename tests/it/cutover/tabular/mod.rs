@@ -56,7 +56,13 @@ fn every_tool_s_export_has_the_same_rows() {
             let at = utc.time(row.get("at").unwrap()).unwrap();
             format!("{} {} {at}", row.get("id").unwrap(), row.get("name").unwrap_or("∅"))
         };
-        let rows: Vec<String> = read(bytes, "").expect(&file).into_iter().map(show).collect();
+        let arguments = match &*file {
+            "excel-chinese.csv" => "--encoding gbk",
+            "excel-german.csv" => "--encoding windows-1252",
+            "utf16-without-mark.csv" => "--encoding utf-16be",
+            _ => "",
+        };
+        let rows: Vec<String> = read(bytes, arguments).expect(&file).into_iter().map(show).collect();
         let name = if file.contains("chinese") { "张三" } else { "José Müller" };
         assert_eq!(rows, [&*format!("7 {name} 2024-03-15 14:05:00 UTC"), "8 ∅ 2024-04-20 09:30:00 UTC"], "{file}");
     }
@@ -66,6 +72,7 @@ fn every_tool_s_export_has_the_same_rows() {
 fn an_unusable_file_names_the_fix() {
     for (file, arguments, fix) in [
         ("PK\x03\x04", "", "CSV UTF-8"),
+        ("i\0d\0\n\0", "", "--encoding utf-16le"),
         ("1,ann\n", "", "--header"),
         ("key;name\n", "", "lacks id; it has \"key\", \"name\""),
         ("id,name\n", "--column at=when", "lacks when"),
@@ -124,15 +131,34 @@ fn a_damaged_row_takes_no_other_with_it() {
         "7 name is not valid in the file's encoding",
         "8 7 Zoë",
     ];
-    assert_eq!(shown(file, ""), expected);
+    assert_eq!(shown(file, "--encoding utf-8"), expected);
     let rows = shown("{\"id\":\n{\"id\":2}\n{\"id\":3,\"id\":4}\n", "");
     assert_eq!(rows, ["1 the row is not valid JSON", "2 2 ∅", "3 two columns are named \"id\""]);
 }
 
 #[test]
-fn a_huge_row_is_cut_off_and_the_encoding_is_still_detected_after_it() {
-    let file = [b"id,name\n1,", &vec![b'x'; 5 << 20][..], b"\n2,Jos\xe9 M\xfcller\n"].concat();
-    assert_eq!(shown(file, ""), ["2 the row is longer than 4 MiB and was cut off", "3 2 José Müller"]);
+fn a_huge_row_is_cut_off() {
+    let file = format!("id,name\n1,{}\n2,José\n", "x".repeat(5 << 20));
+    assert_eq!(shown(file, ""), ["2 the row is longer than 4 MiB and was cut off", "3 2 José"]);
+}
+
+#[test]
+fn a_file_in_another_encoding_is_only_read_once_that_is_named() {
+    // The first name is also valid UTF-8, where it means "ѧУ".
+    let file = b"id,name\n1,\xd1\xa7\xd0\xa3\n2,\xc0\xee\n";
+    assert_eq!(shown(file, "--encoding gbk"), ["2 1 学校", "3 2 李"]);
+    let error = Reader::new(&file[..], COLUMNS, &options("")).err().unwrap().to_string();
+    assert!(error.contains("line 3 isn't valid UTF-8") && error.contains("--encoding"), "{error}");
+    assert_eq!(shown("\u{feff}id,name\n1,李", "--encoding gbk"), ["2 1 李"]);
+}
+
+#[test]
+fn invalid_text_beyond_the_read_ahead_also_stops_the_reading() {
+    let rows = format!("1,{}\n", "x".repeat(1 << 20)).repeat(5);
+    let file = [b"id,name\n", rows.as_bytes(), b"2,Jos\xe9\n"].concat();
+    let error = Reader::new(&file[..], COLUMNS, &options("")).unwrap().find_map(Result::err).unwrap();
+    assert!(error.to_string().contains("line 7 isn't valid UTF-8"), "{error}");
+    assert_eq!(shown(file, "--encoding windows-1252")[5], "7 2 José");
 }
 
 #[test]
@@ -141,12 +167,13 @@ fn written_cells_are_no_formulas() {
 }
 
 #[test]
-fn the_notes_show_what_was_guessed_and_left_out() {
+fn the_notes_show_the_format_and_what_was_left_out() {
     let file = b"Results\nid;name;score\n1;Jos\xe9 M\xfcller;5\n;Total;5\n";
-    let mut reader = Reader::new(&file[..], COLUMNS, &TableOptions::default()).unwrap();
+    let mut reader = Reader::new(&file[..], COLUMNS, &options("--encoding latin1")).unwrap();
     assert_eq!(reader.by_ref().count(), 1);
     let notes = reader.notes();
-    assert!(notes.format.contains("--encoding if \"José\"") && notes.ignored_columns.contains("score"), "{notes:?}");
+    assert!(notes.ignored_columns.contains("score"), "{notes:?}");
+    assert_eq!(notes.format, "cells separated by ';', windows-1252");
     assert_eq!(notes.skipped_lines, [1, 4]);
 }
 

@@ -85,19 +85,26 @@ async fn reports_take_turns_and_the_surplus_is_refused() {
     rows(&holder, "begin; lock table submissions, submission_counts").await;
 
     // Two requests of a path may get a turn: the first table ends at its time limit.
-    let read = async |path: &'static str| (path, scene.page(&session, path).await);
-    let mut answers: FuturesUnordered<_> = paths.repeat(3).into_iter().map(read).collect();
+    // Their filters differ, because readers of the same Results page would share one turn.
+    let read = async |path: &'static str, copy: u8| {
+        let sign = if path.contains('?') { '&' } else { '?' };
+        (path, scene.page(&session, &format!("{path}{sign}problem_id=p{copy}")).await)
+    };
+    let mut answers: FuturesUnordered<_> = (0..3).flat_map(|copy| paths.map(|path| read(path, copy))).collect();
     let mut not_refused = BTreeSet::from(paths);
+    let mut others = Vec::new();
     while !not_refused.is_empty() {
-        let (path, answer) = answers.next().await.unwrap_or_else(|| panic!("not refused: {not_refused:?}"));
+        let (path, answer) = answers.next().await.unwrap_or_else(|| panic!("not refused: {not_refused:?}; {others:?}"));
         if answer.status == 503 && answer.text.contains("Too many reports are waiting") {
             not_refused.remove(path);
+        } else {
+            others.push((path, answer));
         }
     }
     assert_eq!(scene.get("/v1/admin/audit", ADMIN).await.status, 200);
 
     drop(holder);
-    for (path, answer) in join_all(paths.map(read)).await {
+    for (path, answer) in join_all(paths.map(|path| read(path, 0))).await {
         assert_eq!(answer.status, 200, "{path}: {answer:?}");
     }
 }

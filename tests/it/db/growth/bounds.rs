@@ -15,11 +15,11 @@ use crate::http::{ADMIN, api};
 async fn add_submissions(database: &TestDatabase, course: &str, count: i64) {
     let sql = format!(
         "insert into submissions (
-             id, tenant, idempotency_key, body_hash, user_id, problem_id, course_id, lane, state,
+             id, tenant, idempotency_key, user_id, problem_id, course_id, lane, state,
              generation, last_generation, verdict_generation, verdict, counted_verdict, judged_at
          )
          select
-             lpad(n::text, 32, '0')::uuid, '{TENANT}', n, sha256(''), n, 'p', '{course}', 'default', 'judged',
+             lpad(n::text, 32, '0')::uuid, '{TENANT}', n, n, 'p', '{course}', 'default', 'judged',
              2, 2, 2, 'wrong_answer', 'wrong_answer', now()
          from (select count(*) as stored from submissions) s, generate_series(stored + 1, stored + {count}) n"
     );

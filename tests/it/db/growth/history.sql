@@ -21,11 +21,11 @@ from generate_series(1, $size) n
 cross join lateral (select now() - interval '13 days' + interval '10 days' * n / $size as at) times;
 
 insert into submissions (
-    id, tenant, idempotency_key, body_hash, external_id, user_id, problem_id, contest_id, course_id, lane, state,
+    id, tenant, idempotency_key, external_id, user_id, problem_id, contest_id, course_id, lane, state,
     verdict_generation, verdict_judge_id, verdict, counted_verdict, last_sequence, created_at, updated_at, judged_at
 )
 select
-    id, 'judge', n, sha256(''), n, user_id, problem_id, contest_id, course_id, lane, 'judged',
+    id, 'judge', n, n, user_id, problem_id, contest_id, course_id, lane, 'judged',
     1, id, verdict, verdict, 2, at, at, at
 from history;
 
@@ -52,9 +52,9 @@ insert into judge_attempts (judge_id, submission_id, generation, state, started_
 select id, id, 1, 'finished', at, at, at from history;
 
 insert into results (
-    id, judge_id, submission_id, generation, disposition, body, body_hash, report, via, received_at, applied_at
+    id, judge_id, submission_id, generation, disposition, body, report, via, received_at, applied_at
 )
-select id, id, id, 1, 'applied', '{}', '', '{"result": {"cases": []}}', 'callback', at, at from history;
+select id, id, id, 1, 'applied', '{}', '{"result": {"cases": []}}', 'callback', at, at from history;
 
 insert into accepted_submissions (tenant, problem_id, user_id, submitted_at, submission_id, contest_id, course_id)
 select 'judge', problem_id, user_id, at, id, contest_id, course_id from history where verdict = 'accepted';

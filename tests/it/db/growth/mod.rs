@@ -6,6 +6,8 @@
 mod bounds;
 mod history;
 mod plans;
+mod rejudges;
+mod results;
 
 use self::history::{History, Measurement, STATUS};
 use self::plans::Work;

@@ -1,21 +1,13 @@
-//! The migrations that drop what only releases before 0.6.0 used.
+//! The migrations that drop what only old releases used.
 
 use judge_relay_store::db::migrations;
 
-use super::{apply, before};
+use super::{apply, before, migrated_until};
 use crate::harness::command::run;
-use crate::harness::database::TestDatabase;
 use crate::harness::seed::{TENANT, new_submission, request_text};
 
 const FIRST_AFTER_0_5_0: &str = "20261230200000";
 const FIRST_WITHOUT_0_5_0: &str = "20261231164541";
-
-async fn migrated_until(version: &str) -> TestDatabase {
-    let database = TestDatabase::fresh().await;
-    database.execute("drop schema public cascade; create schema public").await;
-    apply(&database.stores.database_url, before(version)).await.unwrap();
-    database
-}
 
 /// A back end's session has compiled `enqueue()` for the rows of `submissions` as they were.
 #[tokio::test]
@@ -61,6 +53,7 @@ async fn what_users_depend_on_stays_and_is_logged() {
         ("column failing of table controller_state", "view my_failing"),
         ("column supports_jobs of table instances", "constraint my_check on table instances"),
         ("column fair_tag of table submissions", "view my_submissions"),
+        ("column body_hash of table submissions", "view my_submissions"),
     ];
     assert_eq!(warnings.len(), expected.len(), "{log}");
     for (warning, (kept, dependent)) in warnings.iter().zip(expected) {

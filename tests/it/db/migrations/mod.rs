@@ -1,6 +1,7 @@
 //! Migrations beside running replicas, backups, autovacuum and another application's migrations.
 
 mod leftovers;
+mod old_rows;
 mod older_replicas;
 
 use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
@@ -38,6 +39,14 @@ pub async fn apply(url: &str, migrations: &[Migration<'_>]) -> StoreResult<Vec<S
 /// The migrations that are older than this version.
 pub fn before(version: &str) -> &'static [Migration<'static>] {
     &ALL[..ALL.partition_point(|migration| migration.version().as_str() < version)]
+}
+
+/// An empty database that only has the migrations before this version.
+pub async fn migrated_until(version: &str) -> TestDatabase {
+    let database = TestDatabase::fresh().await;
+    database.execute("drop schema public cascade; create schema public").await;
+    apply(&database.stores.database_url, before(version)).await.unwrap();
+    database
 }
 
 /// Puts back what only releases before 0.6.0 used, for a test that repeats or undoes one of their migrations.

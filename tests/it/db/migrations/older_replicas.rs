@@ -14,7 +14,7 @@ use crate::harness::seed::TENANT;
 use crate::harness::wait::until_contains;
 
 /// The version as each release writes it into `instances`, and its last migration.
-const RELEASES: [(&str, &str); 11] = [
+const RELEASES: [(&str, &str); 13] = [
     ("0.1.0", "vacuum"),
     ("0.1.0+1a2b3c4d", "page_room"),
     ("0.2.0+1a2b3c4d", "rejudge_statistics"),
@@ -26,11 +26,13 @@ const RELEASES: [(&str, &str); 11] = [
     ("0.8.0+1a2b3c4d", "old_scores"),
     ("0.9.0+1a2b3c4d", "old_scores"),
     ("0.10.0+1a2b3c4d", "old_scores"),
+    ("0.11.0+1a2b3c4d", "old_scores"),
+    ("0.12.0+1a2b3c4d", "graded_and_erased"),
 ];
 /// A replica that is killed leaves its row.
 const KILL_OLD_POD: &str =
     "update instances set heartbeat_at = clock_timestamp() - interval '7 s' where hostname = 'old-pod'";
-const REFUSAL: &str = "older than 0.11.0 runs on old-pod;";
+const REFUSAL: &str = "older than 0.13.0 runs on old-pod;";
 
 /// The text of the status's notice `older_replica`.
 async fn notice(database: &TestDatabase) -> Option<String> {
@@ -61,10 +63,10 @@ async fn each_older_release_keeps_all_migrations_pending() {
 #[actix::test]
 async fn a_start_waits_although_no_migration_is_pending() {
     let database = TestDatabase::fresh().await;
-    for version in ["0.11.0+1a2b3c4d", judge_relay::VERSION, "0.100.0+1a2b3c4d", "10.7.0+1a2b3c4d"] {
+    for version in ["0.13.0+1a2b3c4d", judge_relay::VERSION, "0.100.0+1a2b3c4d", "10.7.0+1a2b3c4d"] {
         register_replica(&database, "new-pod", version).await;
     }
-    register_replica(&database, "old-pod", "0.10.0+1a2b3c4d").await;
+    register_replica(&database, "old-pod", "0.12.0+1a2b3c4d").await;
     assert!(notice(&database).await.unwrap().contains("on old-pod is older"));
     let migrate = run(&database, &["migrate"]);
     assert_eq!(migrate.status.code(), Some(1));

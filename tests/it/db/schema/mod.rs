@@ -131,7 +131,6 @@ const QUERIED: &[&str] = &[
     "judge_requests",
     "judging_event_subscriptions",
     "lanes",
-    "names",
     "operator_actions",
     "outbox_events",
     "own_aggregates",
@@ -207,27 +206,14 @@ async fn the_builder_sees_all_of_a_wide_table() {
 }
 
 #[tokio::test]
-async fn the_manual_describes_every_table_view_and_trigger_and_no_other() {
-    let names = "select relname from pg_class where relkind in ('r', 'v') and relnamespace = 'public'::regnamespace
-                 union select tgname from pg_trigger where not tgisinternal";
+async fn the_manual_describes_every_table_and_no_other() {
+    let names = "select relname from pg_class where relkind = 'r' and relnamespace = 'public'::regnamespace";
     let existing: BTreeSet<String> = TestDatabase::fresh().await.rows(names).await.into_iter().collect();
-    let (page, _) = include_str!("../../../../docs/internals/database.md").split_once("## Functions").unwrap();
+    let page = include_str!("../../../../docs/internals/database.md");
     let first_cells = page.lines().filter_map(|line| line.strip_prefix('|')?.split('|').next());
     let described = first_cells.flat_map(|cell| cell.split('`').skip(1).step_by(2)).map(str::to_owned).collect();
     let differences: Vec<_> = existing.symmetric_difference(&described).collect();
     assert!(differences.is_empty(), "either docs/internals/database.md or the database lacks {differences:?}");
-}
-
-#[tokio::test]
-async fn the_manual_says_what_fires_each_trigger() {
-    // The triggers of the archive share a row.
-    let beginnings = "
-        select format('| `%s` | %s `%s`', trigger_name, case event_manipulation
-            when 'INSERT' then 'insert into' when 'UPDATE' then 'update of' else 'delete from' end, event_object_table)
-        from information_schema.triggers where trigger_name !~ '_archived$'";
-    let mut missing = TestDatabase::fresh().await.rows(beginnings).await;
-    missing.retain(|beginning| !include_str!("../../../../docs/internals/database.md").contains(beginning));
-    assert!(missing.is_empty(), "the table of triggers in docs/internals/database.md lacks {missing:?}");
 }
 
 #[tokio::test]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay::actors::delivery::callback_verifier::answer_limit;
+use judge_relay::actors::delivery::callback_verifier::TimeLimits;
 use judge_relay_protocol::{CallbackKind, Destination};
 
 use super::{accepted, at_controller, deliver, post};
@@ -73,7 +73,7 @@ async fn with_redis_silent_a_finish_is_applied_as_soon_as_it_comes() {
 async fn the_timeout_factor_gives_a_finish_longer() {
     let builder = TestApp::builder().variables(&[GENEROUS_TIMEOUTS]);
     let relay = &builder.short_timers(&[Timer::Apply, Timer::Buffer]).by_hand().await;
-    let limit = answer_limit(&relay.engine().config, 0);
+    let limit = TimeLimits::of(&relay.engine().config).answer(0);
     assert!(limit > Duration::from_secs(7), "{limit:?} is less than ten times Redis's 700 ms");
     assert!(limit < Duration::from_secs(10), "the controller gives up after ten seconds, not {limit:?}");
 }
@@ -86,7 +86,7 @@ async fn with_both_stores_away_the_controller_is_asked_to_retry() {
     relay.redis.hang();
     let (status, _) = post(&url, accepted()).await;
     assert_eq!(status, 503);
-    let limit = answer_limit(&relay.engine().config, accepted().len());
+    let limit = TimeLimits::of(&relay.engine().config).answer(accepted().len());
     assert!(limit < Duration::from_secs(10), "the controller gives up after ten seconds, not {limit:?}");
     relay.postgresql.restore();
     relay.redis.restore();

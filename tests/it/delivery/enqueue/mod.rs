@@ -8,31 +8,11 @@ use judge_relay_protocol::SubmissionId;
 use tokio_postgres::error::SqlState;
 use uuid::Uuid;
 
-use crate::db::migrations::restore_leftovers;
 use crate::harness::app::TestApp;
 use crate::harness::database::{TestDatabase, connect, rows};
 use crate::harness::seed::{TENANT, request_text};
 
 const SIGNATURE: &str = "enqueue(text, text, text, text, text, text, text, text, text)";
-
-/// Puts back the `enqueue()` that knew no content hash.
-pub async fn downgrade(client: &tokio_postgres::Client) {
-    restore_leftovers(client).await;
-    client.batch_execute(include_str!("../../../../migrations/2026-12-25-140200_accept/down.sql")).await.unwrap();
-    client.batch_execute(include_str!("../../../../migrations/2026-12-25-100100_submit/down.sql")).await.unwrap();
-    client
-        .batch_execute(include_str!("../../../../migrations/2026-12-25-010200_enqueue_types/down.sql"))
-        .await
-        .unwrap();
-    client.batch_execute(include_str!("../../../../migrations/2026-12-25-010100_enqueue/down.sql")).await.unwrap();
-}
-
-pub async fn upgrade(client: &tokio_postgres::Client) {
-    client.batch_execute(include_str!("../../../../migrations/2026-12-25-010100_enqueue/up.sql")).await.unwrap();
-    client.batch_execute(include_str!("../../../../migrations/2026-12-25-010200_enqueue_types/up.sql")).await.unwrap();
-    client.batch_execute(include_str!("../../../../migrations/2026-12-25-100100_submit/up.sql")).await.unwrap();
-    client.batch_execute(include_str!("../../../../migrations/2026-12-25-140200_accept/up.sql")).await.unwrap();
-}
 
 /// A call with a request as a JSON library may write it: with spaces and escapes of its own.
 fn call(key: &str, source: &str, more: &str) -> String {
@@ -68,11 +48,8 @@ async fn it_is_judged_if_the_judge_s_transaction_commits_and_was_never_there_if_
 #[actix::test]
 async fn an_invalid_request_that_an_earlier_version_took_is_parked_with_the_path_of_the_field() {
     let relay = &TestApp::builder().by_hand().await;
-    let broken = call("1", "x", "").replace("\"memory\": 134217728", "\"memory\": \"much\"");
-    downgrade(&relay.database.client).await;
-    let id = enqueued(&relay.database.client, &broken).await;
-    upgrade(&relay.database.client).await;
-    assert_eq!(enqueued(&relay.database.client, &broken).await, id, "its key stays valid");
+    let id = enqueued(&relay.database.client, &call("1", "x", "")).await;
+    relay.database.execute(r#"update judge_requests set body = replace(body, '134217728', '"much"')"#).await;
     relay.publish().await;
     relay.dispatch().await;
     assert_eq!(relay.standing(id).await, "parked 0 ∅");

@@ -4,7 +4,8 @@
 use judge_relay_store::db::{migrations, privileges};
 use uuid::Uuid;
 
-use super::{SIGNATURE, downgrade, upgrade};
+use super::SIGNATURE;
+use crate::db::migrations::migrated_until;
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::request_text;
 
@@ -56,8 +57,8 @@ async fn a_role_is_bound_by_its_login_and_its_memberships() {
 async fn fill_views(database: &TestDatabase, tenant: &str) {
     let user = if tenant == "own" { "42" } else { "ann" };
     let rows = format!(
-        "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
-         values (md5('{tenant}')::uuid, '{tenant}', 'key', sha256(''), '{user}', 'sum', 'default');
+        "insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane)
+         values (md5('{tenant}')::uuid, '{tenant}', 'key', '{user}', 'sum', 'default');
          insert into counter_moves
          values (gen_random_uuid(), now(), '{{{tenant}}}', '{{{user}}}', '{{sum}}', '{{cup}}', '{{cs1}}', '{{1}}', '{{1}}', '{{1}}');
          insert into accepted_submissions values ('{tenant}', 'sum', '{user}', now(), gen_random_uuid());
@@ -114,14 +115,14 @@ async fn views_show_a_role_only_its_tenants() {
 
 #[tokio::test]
 async fn a_grant_of_before_the_upgrade_covers_the_overloads_and_nobody_else_may_use_them() {
-    let database = TestDatabase::fresh().await;
+    let database = migrated_until("20261225010100").await;
     let (granted, other) = tokio::join!(new_role(&database), new_role(&database));
-    downgrade(&database.client).await;
+    database.execute("grant usage on schema public to public").await;
     database.execute(&format!("grant execute on function enqueue to {granted}")).await;
-    upgrade(&database.client).await;
+    migrations::run(&database.stores.database_url).await.unwrap();
     for (role, expected) in [(granted, "ok"), (other, "42501")] {
         database.execute(&format!("set role {role}")).await;
-        assert_eq!(outcome(&database, "t").await, expected);
+        assert_eq!(outcome(&database, "default").await, expected);
     }
 }
 

@@ -25,7 +25,7 @@ async fn user(database: &TestDatabase) -> FairTag {
 /// After a count that finds only these jobs, which the judger lists as blocked.
 fn publishing(at: Time, slots: usize, blocked: &[Uuid], user: FairTag) -> Publishing {
     let listed: Vec<_> = blocked.iter().map(|id| json!({"id": id, "state": "blocked"})).collect();
-    let status = json!({"features": ["jobs"], "queued": 1, "jobs": listed, "sandboxes": [{"slots": slots}]});
+    let status = json!({"queued": 1, "jobs": listed, "sandboxes": [{"slots": slots}]});
     let report = SystemStatus::default().with_judger(serde_json::from_value(status).unwrap(), at, at);
     let job = |id: &Uuid| CountedJob {
         judge_id: *id,

@@ -17,8 +17,8 @@ async fn never_more_than_the_cap_is_at_the_controller() {
     // A second pass comes before the first one's attempts can begin.
     relay.database.execute("begin; select id from submissions for update").await;
     let mut first = Box::pin(relay.process.dispatcher_state.pass());
-    let begins = "select count(*) from pg_stat_activity where wait_event_type = 'Lock' and query like '%for update%'
-                  and datname = current_database()";
+    let begins = "select count(*) from pg_stat_activity where wait_event_type = 'Lock'
+                  and query like '%for no key update%' and datname = current_database()";
     let other = connect(&relay.database.stores.database_url).await;
     tokio::select! {
         _ = &mut first => panic!("its rows are locked"),

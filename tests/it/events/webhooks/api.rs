@@ -166,6 +166,13 @@ async fn a_time_range_is_listed_and_repeated_in_pages() {
     };
     let pending = "select count(*), count(due_at) from webhook_deliveries where state = 'pending'";
     assert_eq!(repeat(&Value::Null, true).await["count"], 1_200);
+    let open_ended = json!({"selection": {"state": "delivered"}, "dry_run": true});
+    let narrowed = post(&scene, "/h:repeat", open_ended).await.json()["selection"]["to"].clone();
+    let is_just_after = format!(
+        "select count(*) from event_log having max(logged_at) = '{}'::timestamptz - interval '1 microsecond'",
+        narrowed.as_str().unwrap()
+    );
+    assert_eq!(rows(database, &is_just_after).await.len(), 1, "{narrowed}");
     assert_eq!(rows(database, pending).await, ["0 0"]);
     let first = repeat(&Value::Null, false).await;
     assert_eq!(repeat(&first["next"], false).await, json!({"count": 200, "next": null}));

@@ -88,6 +88,7 @@ pub fn api_options(pool: &Pool, store_limit: Duration) -> ApiOptions {
         hang_after: STORE_LIMIT,
         admin_token_hashes: vec![hash_of(ADMIN), hash_of(OLD_ADMIN)],
         admin_tenant: "judge".to_owned(),
+        in_flight_cap: None,
         has_backlog: Arc::default(),
         wake: Arc::new(|| {}),
         health: Default::default(),

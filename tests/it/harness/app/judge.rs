@@ -50,9 +50,9 @@ impl Judge {
 }
 
 impl<Actors> TestApp<Actors> {
-    /// With a real judger, waits until the service knows its features and languages.
+    /// With a real judger, waits until the service knows it and its languages.
     pub async fn until_judger_is_known(&self) {
-        let is_known = "select 'jobs' = any(features) and report -> 'sandboxes' -> 0 -> 'languages' -> 0 is not null
+        let is_known = "select is_judger and report -> 'sandboxes' -> 0 -> 'languages' -> 0 is not null
                         from controller_state, controller_reports";
         if matches!(self.judge, Judge::Real(_)) {
             until(&self.database.client, is_known, "t").await;

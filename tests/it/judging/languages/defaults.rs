@@ -87,16 +87,14 @@ async fn pypy_javascript_and_go_are_built_in() {
 async fn submit_reads_other_encodings() {
     let site = start("python", "").await;
     let utf_16: Vec<u8> = "\u{feff}print('é')\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
-    let sources: [(&str, &[u8]); 6] = [
-        ("é", &utf_16),
-        ("é", b"print('\xe9')"),
-        ("Müller", b"print('M\xfcller')"),
-        ("Größe", b"print('Gr\xf6\xdfe')"),
-        ("是", b"print('\xca\xc7')"),
-        ("闰年", b"print('\xc8\xf2\xc4\xea')"),
+    let sources: [(&str, &[u8], &[&str]); 4] = [
+        ("é", &utf_16, &[]),
+        ("é", b"print('\xc3\xa9') # \xe9", &[]),
+        ("Größe", b"print('Gr\xf6\xdfe')", &["--encoding", "windows-1252"]),
+        ("是", b"# coding: 936\nprint('\xca\xc7')", &[]),
     ];
-    for (text, source) in sources {
+    for (text, source, options) in sources {
         upload(&site, text, &[]);
-        assert_eq!(submit(&site, "a.py", source, &[])["verdict"], ACCEPTED, "{text}");
+        assert_eq!(submit(&site, "a.py", source, options)["verdict"], ACCEPTED, "{text}");
     }
 }

@@ -12,7 +12,8 @@ async fn only_working_languages_are_listed() {
     let items = serde_json::from_str::<Value>(&answer.text).unwrap()["items"].take();
     let version = items[0]["versions"][0].as_str().unwrap();
     assert!(version.starts_with("Python 3."), "{items}");
-    assert_eq!(items, json!([{"name": "python", "aliases": ["py", "py3", "python3"], "versions": [version]}]));
+    let aliases = ["py", "py3", "python3"];
+    assert_eq!(items, json!([{"name": "python", "aliases": aliases, "time_factor": 1.0, "versions": [version]}]));
     assert_eq!(command(&site, &["languages"])["items"], items);
 }
 

@@ -1,6 +1,7 @@
 //! Ordinary programs in each language, from `submissions submit` to the verdict of a real judger.
 
 mod defaults;
+mod identity;
 mod listing;
 mod operators_file;
 #[path = "../../../../crates/judger/tests/judger/other_folder.rs"]

@@ -29,7 +29,7 @@ async fn assert_sql_agrees(database: &TestDatabase, name: &str) {
     let taken = json!([canonical_language(name)]);
     let request = json!({"language": name});
     let is_taken = database.row(&format!("select refusing_languages('{taken}', '{request}') is null")).await;
-    assert_eq!(is_taken, "t", "refusing_languages() does not read {name} as {taken}; replace it in a migration");
+    assert_eq!(is_taken, "t", "built_in_language() does not read {name} as {taken}; replace it in a migration");
 }
 
 #[tokio::test]
@@ -54,7 +54,7 @@ async fn all_lists_agree() {
     }
 
     // The function must have no further alias either.
-    let function = database.row("select prosrc from pg_proc where oid = 'refusing_languages'::regproc").await;
+    let function = database.row("select prosrc from pg_proc where oid = 'built_in_language'::regproc").await;
     let (_, cases) = function.split_once(" case").unwrap();
     for quoted in cases.split('\'').skip(1).step_by(2) {
         assert_sql_agrees(&database, quoted).await;

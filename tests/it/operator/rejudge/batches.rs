@@ -13,6 +13,7 @@ use judge_relay_supervision::Progress;
 use uuid::Uuid;
 
 use crate::harness::app::{ByHand, TestApp};
+use crate::harness::database::TestDatabase;
 use crate::harness::engine::with_source;
 use crate::harness::process::panicking_at_first_item;
 use crate::harness::seed::TENANT;
@@ -366,4 +367,22 @@ async fn a_batch_that_panics_holds_up_no_other() {
     assert!(runner.pass().await.unwrap_err().to_string().contains("a bug"));
     runner.pass().await.unwrap();
     assert_eq!(relay.database.rows("select state from rejudge_items").await, ["begun"]);
+}
+
+#[tokio::test]
+async fn the_list_shows_an_item_that_was_cancelled_after_its_batch_ended() {
+    let database = TestDatabase::fresh().await;
+    let (batch, submission) = (Uuid::now_v7(), database.submit(1).await[0].0);
+    let ended = format!(
+        "insert into rejudge_batches (id, tenant, created_by, selection, lane, open_max, is_shadow, state, finished_at)
+         values ('{batch}', '{TENANT}', 'ann', '{{}}', 'rejudge', 1, true, 'cancelled', now());
+         insert into rejudge_items (batch_id, submission_id) values ('{batch}', '{submission}')"
+    );
+    database.execute(&ended).await;
+    let listed = async || batches::list(&database.pool, TENANT, None, 1).await.unwrap()[0].items;
+    assert_eq!(listed().await.waiting, 1);
+
+    batches::unfinished::cancel_items(&database.pool, TENANT, batch, &[submission], "ann").await.unwrap();
+    let counts = listed().await;
+    assert_eq!((counts.waiting, counts.cancelled), (0, 1));
 }

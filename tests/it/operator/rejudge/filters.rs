@@ -101,6 +101,6 @@ async fn a_selection_with_lookups_continues_after_a_step_without_matches() {
     let (batch, _) = json_of(&database, &["rejudge", "--json", "batch", "--language=c"]);
     let batch = batch["id"].as_str().unwrap().parse().unwrap();
     for expected in [Some(0), Some(1), None] {
-        assert_eq!(work::select(&database.pool, batch, 1_000).await.unwrap(), expected);
+        assert_eq!(work::select(&database.pool, batch, 10_000).await.unwrap(), expected);
     }
 }

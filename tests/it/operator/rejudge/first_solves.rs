@@ -31,7 +31,7 @@ impl TestDatabase {
         first
     }
 
-    async fn accept(&self, id: SubmissionId) {
+    pub(super) async fn accept(&self, id: SubmissionId) {
         self.apply(&[finish(&self.accepted(id).await, "Accepted")]).await;
     }
 }
@@ -108,7 +108,8 @@ async fn accepts_of_the_previous_version_are_migrated() {
     counters::sum(&database.pool, 1_000).await.unwrap();
     database.judged(by("expired"), "Accepted").await;
     restore_leftovers(&database.client).await;
-    // Scores depend on exclusions.
+    // Scales depend on scores, and scores depend on exclusions.
+    database.execute(include_str!("../../../../migrations/2027-01-05-212000_problem_scales/down.sql")).await;
     database.execute(include_str!("../../../../migrations/2026-12-27-173000_scores/down.sql")).await;
     database.execute(include_str!("../../../../migrations/2026-12-25-020100_first_solves/down.sql")).await;
     database.execute(include_str!("../../../../migrations/2026-12-25-020000_exclusions/down.sql")).await;

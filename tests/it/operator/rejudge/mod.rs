@@ -4,6 +4,7 @@
 mod batches;
 mod cancel;
 mod command_line;
+mod disqualifications;
 mod exclusions;
 mod filters;
 mod first_solves;

@@ -122,6 +122,7 @@ async fn nothing_that_stands_is_touched_until_an_operator_applies_the_difference
     apply(relay, id, &[ids[0].0]).await;
     let batch = run_until(relay, id, "done").await;
     assert_eq!((batch.items.applied, batch.items.excluded, batch.items.judged), (4, 1, 0), "{batch:#?}");
+    assert_eq!(batch.changes[0].count, 2, "the one that was left out hasn't changed");
     assert_eq!(relay.database.rows(VERDICTS).await, ["1 wrong_answer 1", "2 accepted 2", "2 wrong_answer 2"]);
     let solved = format!("select submits, accepts from problem_stats_now where tenant = '{TENANT}'");
     assert_eq!(relay.database.row(&solved).await, "5 2");

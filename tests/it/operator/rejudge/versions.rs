@@ -8,6 +8,7 @@ use super::overlaps::{paused, rejudge, resume};
 use super::shadows::{apply, judged, read, run_until, start_run};
 use crate::harness::app::{ByHand, TestApp};
 use crate::harness::command::{json_of, run};
+use crate::harness::database::connect;
 use crate::harness::seed::TENANT;
 
 /// Generation, version and number of cases of each submission in the short form.
@@ -62,6 +63,60 @@ async fn a_rejudge_takes_the_current_version_and_a_filter_selects_the_rest() {
 }
 
 #[actix::test]
+async fn a_kept_verdict_is_not_outdated_until_the_next_version() {
+    let relay = &TestApp::builder().by_hand().await;
+    let show = |id: SubmissionId| run(&relay.database, &["submissions", "show", &id.to_string()]).stdout;
+    let has_changed = |id| String::from_utf8(show(id)).unwrap().contains("changed since this verdict");
+    let is_cell_outdated =
+        || json_of(&relay.database, &["results", "--json"]).0["items"][0]["cells"]["p"]["outdated"].clone();
+    upload(relay, 1);
+    let kept = submit(relay, "a").await;
+    let other = submit(relay, "b").await;
+    relay.run_until_settled().await;
+    assert!(!has_changed(kept));
+
+    upload(relay, 2);
+    let comparison = rejudge(relay, "batch --outdated --shadow", &Value::Null);
+    run_until(relay, comparison, "compared").await;
+    assert_eq!((outdated(relay).await, is_cell_outdated()), (2, json!(true)));
+    apply(relay, comparison, &[kept.0]).await;
+    run_until(relay, comparison, "done").await;
+    assert_eq!((outdated(relay).await, is_cell_outdated()), (0, json!(false)));
+    let batch = run_until(relay, rejudge(relay, "batch --outdated", &Value::Null), "done").await;
+    assert_eq!((batch.item_count, batch.missed.unwrap().count), (0, 0));
+    assert_eq!([kept, other].map(has_changed), [true, false]);
+
+    upload(relay, 3);
+    assert_eq!((outdated(relay).await, is_cell_outdated()), (2, json!(true)));
+    assert_eq!(run_until(relay, rejudge(relay, "batch --outdated", &Value::Null), "done").await.item_count, 2);
+}
+
+#[actix::test]
+async fn a_submission_that_commits_after_the_selection_is_reported() {
+    let relay = &TestApp::builder().by_hand().await;
+    upload(relay, 1);
+    submit(relay, "in-time").await;
+    let site = connect(relay.database_url()).await;
+    let enqueue = format!("begin; select enqueue_source('p', 'bob', 'cpp', '// verdict: wa', 'late', '{TENANT}')");
+    site.batch_execute(&enqueue).await.unwrap();
+    upload(relay, 2);
+    submit(relay, "current").await;
+    let batch = rejudge(relay, "batch --problem p --outdated", &Value::Null);
+    assert_eq!(run_until(relay, batch, "done").await.missed.unwrap().count, 0);
+
+    site.batch_execute("commit").await.unwrap();
+    relay.run_until_settled().await;
+    let late = relay.database.row("select id from submissions where user_id = 'bob'").await;
+    let shown = String::from_utf8(run(&relay.database, &["rejudge", "show", &batch.to_string()]).stdout).unwrap();
+    assert!(shown.contains(&format!("older version of the problem: 1\n  {late}")), "{shown}");
+
+    upload(relay, 3);
+    assert_eq!(read(relay, batch).await.missed.unwrap().count, 1, "a later version is no fault of the batch");
+    run_until(relay, rejudge(relay, "batch --problem p --outdated", &Value::Null), "done").await;
+    assert_eq!(read(relay, batch).await.missed.unwrap().count, 0);
+}
+
+#[actix::test]
 async fn a_patch_is_refused_with_the_advice_to_upload() {
     let relay = &TestApp::builder().by_hand().await;
     upload(relay, 1);
@@ -82,7 +137,7 @@ async fn a_patch_is_refused_with_the_advice_to_upload() {
 }
 
 #[actix::test]
-async fn a_comparison_runs_and_applies_one_version_whatever_is_uploaded_meanwhile() {
+async fn a_comparison_runs_one_version_and_is_stale_after_an_upload() {
     let relay = &TestApp::builder().by_hand().await;
     upload(relay, 1);
     submit(relay, "a").await;
@@ -96,9 +151,8 @@ async fn a_comparison_runs_and_applies_one_version_whatever_is_uploaded_meanwhil
     let arrived = run_until(relay, batch, "compared").await.arrived.unwrap();
     assert_eq!((arrived.count, arrived.examples), (1, vec![older_arrival.0]));
     assert_eq!(relay.database.rows(VERSIONS).await, ["1 1 1", "1 2 2", "1 3 3"]);
-    apply(relay, batch, &[]).await;
-    assert_eq!(run_until(relay, batch, "done").await.items.applied, 1);
-    assert_eq!(relay.database.rows(VERSIONS).await, ["2 2 2", "1 2 2", "1 3 3"]);
+    let stale = read(relay, batch).await.stale.unwrap();
+    assert_eq!(Vec::from_iter(stale.iter().map(|one| (one.compared_version, one.current_version))), [(2, 3)]);
     assert_eq!(outdated(relay).await, 2);
 }
 
@@ -113,12 +167,16 @@ async fn a_comparison_does_not_move_a_submission_back_to_an_older_version() {
     upload(relay, 2);
     let comparison = rejudge(relay, "batch --problem p --shadow", &Value::Null);
     run_until(relay, comparison, "compared").await;
+    // The uploads come between the operator's decision and the first step that applies it.
+    apply(relay, comparison, &[]).await;
+    let set_state = |state| format!("update rejudge_batches set state = '{state}' where id = '{comparison}'");
+    relay.database.execute(&set_state("compared")).await;
     for (older, next_version) in [(early, 3), (late, 4)] {
         resume(relay, older).await;
         run_until(relay, older, "done").await;
         upload(relay, next_version);
     }
-    apply(relay, comparison, &[]).await;
+    relay.database.execute(&set_state("applying")).await;
     run_until(relay, comparison, "done").await;
     assert_eq!(read(relay, comparison).await.overtaken, [ids[1].0]);
     assert_eq!(relay.database.rows(VERSIONS).await, ["3 2 2", "2 3 3"]);

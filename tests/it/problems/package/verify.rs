@@ -50,6 +50,7 @@ async fn verify_compares_verdicts_with_folders_and_counts_nothing() {
 
     let (report, code) = verify(DIFFERING).await;
     assert_eq!((outcomes(&report), code), (json!([["wrong_answer", "2", false], [null, null, false]]), 1));
+    assert!(report["solutions"][0]["message"].as_str().unwrap().starts_with("first difference"), "{report:#}");
     assert!(report["solutions"][1]["message"].as_str().unwrap().contains("rust"), "{report:#}");
 
     for sql in [
@@ -79,6 +80,7 @@ async fn limits_points_and_warnings() {
             &a_grader_scores_several_passes,
             &a_second_pass_must_be_reached,
             &each_icpc_format_has_its_rule,
+            &a_package_states_its_expectations,
             &python_2_is_named,
             &a_manager_talks_to_two_processes,
             &a_manager_that_reads_to_the_end_is_named,
@@ -131,7 +133,8 @@ async fn the_checker_gets_an_empty_output(service: &TestApp<Processes>) {
         ("exit(not answer <= output)", None),
         ("exit(not output <= answer)", Some("accepts an empty output for 2,")),
         ("exit(not answer)", Some("accepts an empty output for 2,")),
-        ("exit(0 if answer <= output else 3)", Some("fails at an empty output")),
+        ("exit(0 if answer <= output else 3)", Some("fails on an empty output")),
+        ("assert answer <= output", Some("uncaught exception")),
         ("exit(", Some("does not compile")),
     ] {
         let folder = folder(&files_of(format!("{cases}@c.py\n{words}\n{decision}\n").as_bytes()));
@@ -141,6 +144,14 @@ async fn the_checker_gets_an_empty_output(service: &TestApp<Processes>) {
         let warnings = uploaded["warnings"].as_array().unwrap();
         assert_eq!(warnings.len(), usize::from(warning.is_some()), "{uploaded:#}");
         assert!(warning.is_none_or(|part| warnings[0].to_string().contains(part)), "{uploaded:#}");
+    }
+
+    for (decision, passes) in [("exit(not answer <= output)", true), ("assert answer <= output", false)] {
+        let folder = folder(&files_of(format!("{cases}@c.py\n{words}\n{decision}\n").as_bytes()));
+        let path = folder.path().to_str().unwrap();
+        problems(service, &["upload", "empty", path, "--checker=c.py", "--convention=testlib"]).await;
+        let report = problems(service, &["verify", "empty"]).await;
+        assert_eq!(json!([report["solutions"][0]["agrees"], report["passed"]]), json!([true, passes]), "{report:#}");
     }
 
     let folder = folder(&files_of(format!("{cases}@c.py\nprint('ok')\n").as_bytes()));
@@ -209,7 +220,7 @@ async fn a_crash_shows_its_error_output(service: &TestApp<Processes>) {
 async fn a_part_of_the_points_gives_a_limit(service: &TestApp<Processes>) {
     let package = "@problem.yaml\nproblem_format_version: 2025-09\ntype: scoring\n\
                    @data/secret/1.in\n1\n@data/secret/1.ans\n1\n@data/secret/2.in\n2\n@data/secret/2.ans\n1\n\
-                   @output_validator/v.py\nif input() != '1': exit(43)\n\
+                   @output_validator/v.py\nif open(0).read() != '1\\n': exit(43)\n\
                    print(0.9, file=open('score_multiplier.txt', 'w'), flush=True)\nexit(42)\n";
     for (solution, score, passes) in [("print(input())", 45.0, false), ("print(1)", 90.0, true)] {
         let folder = folder(&files_of(format!("{package}@submissions/accepted/a.py\n{solution}\n").as_bytes()));
@@ -288,6 +299,28 @@ async fn each_icpc_format_has_its_rule(service: &TestApp<Processes>) {
             solutions.map(|one| json!([[one["verdict"], one["failing_case"]], one["agrees"]])).collect();
         assert_eq!(outcomes, expected, "{report:#}");
     }
+}
+
+async fn a_package_states_its_expectations(service: &TestApp<Processes>) {
+    let crashes_later = "print(0 // (int(input()) - 2))";
+    let files = format!(
+        "@problem.yaml\nproblem_format_version: 2025-09\ntype: scoring\n\
+         @data/secret/1.in\n1\n@data/secret/1.ans\n1\n@data/secret/2.in\n2\n@data/secret/2.ans\n2\n\
+         @output_validator/v.py\nif input() != '1': exit(43)\n\
+         print(0.5, file=open('score_multiplier.txt', 'w'), flush=True)\nexit(42)\n\
+         @submissions/own/a.py\nprint(1)\n@submissions/own/b.py\nprint(input())\n\
+         @submissions/own/c.py\n{crashes_later}\n\
+         @submissions/run_time_error/a.py\nprint(1 // (2 - int(input())))\n\
+         @submissions/run_time_error/b.py\n{crashes_later}\n@submissions/wrong_answer/a.py\n{crashes_later}\n\
+         @submissions/submissions.yaml\nwrong_answer: {{permitted: [WA, RTE]}}\n\
+         own: {{permitted: [AC, WA], score: 50}}\n"
+    );
+    let report = verification(service, "expectations", &files, 9000).await;
+    let solutions = report["solutions"].as_array().unwrap();
+    let agrees: Value = solutions.iter().map(|one| one["agrees"].clone()).collect();
+    assert_eq!(agrees, json!([true, false, false, true, false, true]), "{report:#}");
+    assert_eq!(solutions[1]["message"], "submissions.yaml requires a score from 50 to 50");
+    assert_eq!(solutions[2]["failing_case"], "secret/2");
 }
 
 async fn python_2_is_named(service: &TestApp<Processes>) {

@@ -51,7 +51,7 @@ async fn a_changed_driver_is_a_change() {
 #[tokio::test]
 async fn refused_checker_points_name_the_judge() {
     let database = TestDatabase::fresh().await;
-    database.execute("update controller_state set features = '{}'").await;
+    database.execute("update controller_state set is_judger = false").await;
     let checker = [("check.cpp", "#include \"testlib.h\"\nquitp(1);")];
     let options = json!({"checker": "check.cpp", "points": "10", "checker_points": "percent"});
     let refusal = format!("{:?}", upload(&database, &checker, options).await.unwrap_err());

@@ -74,17 +74,9 @@ async fn options_are_kept() {
     let kept = ["arguments=case_sensitive", "comparison=icpc", "memory_limit_mib=99", "time_factors=py=3"];
     assert_eq!(again["kept_options"], json!(kept));
 
-    // As 0.2.0 has stored it.
-    let forget = "update problem_versions set details = null";
-    database.execute(forget).await;
-    let kept = upload(&database, ONE, "--keep-options");
-    assert_eq!(changes(&kept), ["changed online_judge: false → true", "removed case a"]);
-
     let with_checker = [ONE, &[("check.py", "print('ok')")]].concat();
     assert_eq!(upload(&database, &with_checker, "--keep-options --checker check.py")["judging"], "checker");
     assert_eq!(upload(&database, &with_checker, "--keep-options")["changed"], false);
-    database.execute(forget).await;
-    assert!(upload(&database, ONE, "--keep-options")["refused"].to_string().contains("give that option again"));
 }
 
 #[tokio::test]
@@ -96,6 +88,15 @@ async fn options_are_recorded_without_a_new_version() {
     assert!(upload("time: 3s", "")["refused"].to_string().contains("time_limit_ms=3000"));
     assert_eq!(upload("time: 3s", "--time-limit-ms 900")["changed"], false);
     assert_eq!(changes(&upload("time: 3s", "--open=false")), ["changed open: true → false"]);
+
+    assert_eq!(upload("time: 3s", "--keep-options=false --time-limit-ms 3000")["changed"], true);
+    let folder = tempfile::tempdir().unwrap();
+    let download = folder.path().join("p.zip").display().to_string();
+    command(&database, &format!("problems download p {download}"));
+    assert_eq!(command(&database, &format!("problems upload p {download}"))["changed"], false);
+    assert_eq!(upload("time: 3s", "")["kept_options"], json!(["time_limit_ms=3000"]));
+    assert_eq!(upload("time: 3s", "--keep-options=false")["changed"], false);
+    assert_eq!(upload("time: 3s", "")["kept_options"], json!([]));
 }
 
 #[tokio::test]

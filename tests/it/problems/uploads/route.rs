@@ -91,7 +91,7 @@ async fn a_bad_upload_is_refused_with_its_cause_and_stores_nothing() {
 async fn heng_controller_gets_a_package_only_with_its_own_comparison() {
     let service = TestApp::builder().serve().await;
     let pool = pool(service.database_url(), 1);
-    let is_known = async || judge_relay_store::delivery::controller::features(&pool).await.unwrap().is_some();
+    let is_known = async || judge_relay_store::delivery::controller::judge(&pool).await.unwrap().is_some();
     until("the controller is not checked", is_known).await;
     let package = || zip_of(&[("problem.yaml", "name: Sum"), ("data/secret/1.in", "1 2"), ("data/secret/1.ans", "3")]);
     let (status, refusal) = put(&service, "p", package()).await;

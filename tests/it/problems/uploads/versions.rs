@@ -115,11 +115,11 @@ async fn points_need_the_judger() {
         let uploaded = upload_zip(&database.pool, TENANT, "p", &zip, options).await;
         uploaded.map(|uploaded| uploaded.current.convention).map_err(|error| format!("{error:?}"))
     };
-    database.execute("update controller_state set features = '{icpc}'").await;
+    database.execute("update controller_state set is_judger = false").await;
     assert!(upload("10").await.unwrap_err().contains("needs scores"));
     assert_eq!(upload("none").await, Ok(Convention::Heng));
 
-    database.execute("update controller_state set features = '{icpc,jobs,testlib,scores}'").await;
+    database.execute("update controller_state set is_judger = true").await;
     assert_eq!(upload("10").await, Ok(Convention::Testlib));
 }
 
@@ -128,7 +128,6 @@ async fn details_make_a_version_only_if_they_change() {
     let database = TestDatabase::fresh().await;
     let pool = &database.pool;
     let first = upload_pairs(pool, TENANT, "p", &[("1", "1")]).await.current.id;
-    database.execute("update problem_versions set details = null").await;
     for (options, changed) in
         [("{}", false), (r#"{"open": true}"#, true), ("{}", true), (r#"{"policy": "all"}"#, false)]
     {

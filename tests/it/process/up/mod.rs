@@ -1,6 +1,7 @@
 //! `judge-relay up` as an operator runs it.
 
 mod backups;
+mod disposable;
 mod installation;
 mod postgres_versions;
 mod temporary_files;
@@ -30,6 +31,7 @@ fn assert_refused(up: &mut Command, reason: &str) {
 fn open_submissions_survive_a_kill_of_everything() {
     let mut installation = DataFolder::new();
     installation.start(&[]);
+    installation.shell("api /v1/languages | grep python");
     let log = installation.log();
     let routine: Vec<&str> = log.lines().filter(|line| line.contains(" INFO ") || line.contains(" LOG: ")).collect();
     assert!(routine.iter().all(|line| line.contains("ready: ")), "an ordinary start is quiet: {routine:#?}");
@@ -156,6 +158,7 @@ fn only_the_owner_and_roles_with_a_password_get_in() {
     installation.shell(&format!("! {}", login("postgres")));
     let redis = r#"redis-cli -s "$JUDGE_RELAY_DATA/redis/redis.sock" config get port"#;
     assert_eq!(installation.shell(redis), "port\n0");
+    assert!(installation.shell("echo $REDIS_URL").starts_with("unix:///"), "redis-py takes no other scheme");
 
     // Only root can act as another user.
     if rustix::process::geteuid().is_root() {

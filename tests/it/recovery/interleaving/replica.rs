@@ -18,7 +18,7 @@ use judge_relay::actors::Engine;
 use judge_relay::actors::delivery::callback_verifier::{self, CallbackCheck, CallbackVerifier};
 use judge_relay::actors::delivery::controller_monitor::ControllerMonitor;
 use judge_relay::actors::delivery::judge_dispatcher::{self, JudgeDispatcher};
-use judge_relay::actors::delivery::outbox_poller::OutboxPoller;
+use judge_relay::actors::delivery::outbox_poller::{self, OutboxPoller};
 use judge_relay::actors::delivery::result_applier::{self, ResultApplier};
 use judge_relay::actors::delivery::stream_publisher::{self, StreamPublisher};
 use judge_relay::actors::events::event_log_writer::EventLogWriter;
@@ -27,7 +27,7 @@ use judge_relay::actors::operator::rejudge_runner::RejudgeRunner;
 use judge_relay::actors::operator::steward::Steward;
 use judge_relay::actors::periodic::{Periodic, PeriodicActor};
 use judge_relay::actors::recovery::heartbeat::Heartbeat;
-use judge_relay::actors::recovery::pel_reaper::PelReaper;
+use judge_relay::actors::recovery::pel_reaper::{self, PelReaper};
 use judge_relay::actors::recovery::reconciler::Reconciler;
 use judge_relay::actors::upkeep::counter_keeper::CounterKeeper;
 use judge_relay::actors::upkeep::retention_sweeper::RetentionSweeper;
@@ -36,7 +36,6 @@ use judge_relay_controller::Controller;
 use judge_relay_supervision::{ActorHandle, Escalation, PassPolicy, Policy, Registry};
 
 use super::scheduler::{Scheduler, Work};
-use crate::harness::process::reborn;
 
 /// Longer than any story: only the story ends a pause.
 const NEVER: Duration = Duration::from_hours(24 * 30);
@@ -147,8 +146,8 @@ impl Replica {
         let mut nursery = Nursery { scheduler, process, registry, actors: Vec::new() };
         let shared = || Arc::clone(&engine);
         let loop_only = || false;
-        // Whatever it publishes holds the engine, so it has one of its own: the actor's hold, ours, and one for each batch.
-        let own = reborn(&engine, engine.instance);
+        // The publisher's resources are held by the actor, by us, and by each batch that it's publishing.
+        let own = Arc::new(stream_publisher::Resources::of(&engine));
         let held = Arc::clone(&own);
         let is_publishing = move || Arc::strong_count(&held) > 2;
         let publisher = nursery.start(stream_publisher::NAME, is_publishing, |_| StreamPublisher::new(own));
@@ -158,19 +157,24 @@ impl Replica {
             move || sending.dispatching.load(Ordering::Relaxed) > 0,
             |handle| JudgeDispatcher::new(handle, shared(), controller.clone()),
         );
-        let poller = nursery.periodic(&engine, move |engine| OutboxPoller::new(engine, publisher.clone()));
-        let applier = nursery.start(result_applier::NAME, loop_only, |handle| ResultApplier::new(handle, shared()));
+        let poller = nursery.periodic(&engine, move |engine| {
+            OutboxPoller::new(outbox_poller::Resources::of(&engine), publisher.clone())
+        });
+        let applier = nursery.start(result_applier::NAME, loop_only, |handle| {
+            ResultApplier::new(handle, result_applier::Resources::of(&engine))
+        });
         let calls = Rc::new(());
         let called = Rc::clone(&calls);
         let verifier = nursery.start(
             callback_verifier::NAME,
             move || Rc::strong_count(&called) > 2,
-            |handle| CallbackVerifier::new(handle, shared(), applier.clone()),
+            |handle| CallbackVerifier::new(handle, callback_verifier::Resources::of(&engine), applier.clone()),
         );
         engine.addresses.callback_news.connect(&dispatcher);
         engine.addresses.controller_fault.connect(&dispatcher);
-        let reaper =
-            nursery.periodic(&engine, move |engine| PelReaper::new(engine, dispatcher.clone(), applier.clone()));
+        let reaper = nursery.periodic(&engine, move |engine| {
+            PelReaper::new(pel_reaper::Resources::of(&engine), dispatcher.clone(), applier.clone())
+        });
         let controller = controller.clone();
         let monitor = nursery.periodic(&engine, move |engine| ControllerMonitor::starting(engine, controller.clone()));
         let reconciler = nursery.periodic(&engine, Reconciler::new);
@@ -185,7 +189,7 @@ impl Replica {
         nursery.periodic(&engine, |engine| Heartbeat::new(engine.instance, engine.pool.clone()));
         nursery.periodic(&engine, GaugeCollector::new);
         nursery.periodic(&engine, Steward::factory(nursery.registry.clone()));
-        let check = Data::new(CallbackCheck::new(Arc::clone(&engine.config), verifier));
+        let check = Data::new(CallbackCheck::new(&engine.config, verifier));
         let app =
             Rc::new(init_service(App::new().configure(|service| callback_endpoint::configure(service, check))).await);
         let endpoint: Endpoint = Rc::new(move |request: TestRequest| {

@@ -167,8 +167,8 @@ impl<'a> Story<'a> {
         self.calms_down().await;
         self.note("an operator has a command for process 0".to_owned());
         let command = format!(
-            "insert into actor_orders (id, instance_id, actor, what, ordered_by)
-             values (gen_random_uuid(), '{}', 'NoSuchActor', 'restart', 'ann')",
+            "insert into actor_orders (id, instance_id, actor, what)
+             values (gen_random_uuid(), '{}', 'NoSuchActor', 'restart')",
             self.replicas[0].engine.instance
         );
         awake(self.world.database.execute(&command)).await;

@@ -251,7 +251,7 @@ impl Wire {
     /// The same for Redis.
     pub fn before_redis(&mut self, url: &str) -> String {
         let parsed = Url::parse(url).expect("a URL");
-        if parsed.scheme() == "redis+unix" {
+        if parsed.scheme() == "unix" {
             let address = self.open(ServerAddress::Unix(PathBuf::from(parsed.path())), Language::Redis);
             return format!("redis://{address}/0");
         }

@@ -4,6 +4,7 @@ mod liveness;
 
 use std::time::Duration;
 
+use judge_relay::actors::recovery::pel_reaper::{PelReaper, Resources};
 use judge_relay_protocol::{CallbackKind, Destination, SubmissionId};
 use judge_relay_store::delivery::instances;
 use judge_relay_stream::{BufferedFinish, Entry, GROUP, PendingEntry};
@@ -261,12 +262,8 @@ async fn consumers_without_entries_are_deleted_and_those_with_entries_never() {
     relay.while_alive(&[live], relay.process.reaper_pass()).await.unwrap();
     assert_eq!(consumers().await.len(), 2, "nobody has idled for long");
     let dispatcher = &relay.process.dispatcher;
-    let reaper = judge_relay::actors::recovery::pel_reaper::PelReaper::new(
-        std::sync::Arc::clone(relay.engine()),
-        dispatcher.clone(),
-        relay.process.applier.clone(),
-    )
-    .deleting_consumers_after(Duration::ZERO);
+    let reaper = PelReaper::new(Resources::of(relay.engine()), dispatcher.clone(), relay.process.applier.clone())
+        .deleting_consumers_after(Duration::ZERO);
     relay.while_alive(&[live], reaper.reap_all()).await.unwrap();
     assert_eq!(consumers().await, std::slice::from_ref(&alive), "with an entry");
     // It is dead, and still has its entry; who takes that over is alive.
@@ -292,7 +289,6 @@ async fn a_controller_that_hangs_keeps_no_pass_beyond_its_limit_and_no_finish_wa
     held_by(relay, &Destination::RESULTS, DEAD).await;
     relay.to_controller.hang();
     use judge_relay::actors::periodic;
-    use judge_relay::actors::recovery::pel_reaper::PelReaper;
     let limit = periodic::supervised::<PelReaper>(&relay.engine().config).unwrap().get().passes.limit;
     let mut left = 21;
     while left > 0 {

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use judge_relay_grading_operations::{Input, Limits, Observer, Options, Origin, Progress, Report, grade};
 use judge_relay_operations::Session;
 use judge_relay_operations::delivery::submissions::from_file::Template;
-use judge_relay_operations::grading::{Input, Limits, Observer, Options, Origin, Progress, Report, grade};
 use judge_relay_package::Archive;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -54,7 +54,7 @@ impl Class<'_> {
     }
 
     /// Returns the id of the batch.
-    fn compare(&self, options: &[&str]) -> String {
+    pub fn compare(&self, options: &[&str]) -> String {
         let line = ["rejudge", "--json", "batch", "--problem", &self.id, "--outdated", "--shadow"];
         self.site.print(&[&line, options].concat()).parse::<Value>().unwrap()["id"].as_str().unwrap().to_owned()
     }
@@ -76,10 +76,11 @@ impl Class<'_> {
             template: Template { problem: self.id.clone(), course: Some(self.id.clone()), ..Template::default() },
             origin: Origin::AnyPlatform,
             pattern: None,
+            encoding: None,
             gradebook: None,
             column: None,
             policy: Default::default(),
-            writes_zeros: false,
+            confirms: false,
             rejudges: false,
             with_feedback: true,
             limits,
@@ -117,7 +118,7 @@ pub(super) fn doubted_cases(report: &Value) -> Value {
 pub(super) fn files_of(report: &Value) -> String {
     let mut file = tempfile::NamedTempFile::new().unwrap();
     file.write_all(&STANDARD.decode(report["feedback_zip"].as_str().unwrap()).unwrap()).unwrap();
-    let mut zip = Archive::open(file.path()).unwrap();
+    let mut zip = Archive::open(file.path(), None).unwrap();
     let texts = Vec::from_iter(zip.paths()).into_iter().flat_map(|path| zip.read(&path, 1 << 20).unwrap());
     String::from_utf8(texts.collect()).unwrap() + report["grades_csv"].as_str().unwrap()
 }
@@ -138,6 +139,8 @@ async fn the_whole_class_is_judged() {
             &the_longest_id_can_be_rejudged,
             &a_folder_around_the_download_changes_nothing,
             &canvas_students_get_their_names,
+            &undecoded_bytes_withhold_only_a_failing_grade,
+            &a_students_name_is_never_guessed,
         ],
     )
     .await;
@@ -168,15 +171,16 @@ async fn a_changing_verdict_gives_no_grade(site: &TestApp<Processes>) {
 
 async fn a_wrong_case_is_named(site: &TestApp<Processes>) {
     let class = Class::new(site, &[("hidden.in", "400400"), ("hidden.out", "700700")]).await;
-    let programs = [&[PLUS_TWO][..], &[TWICE; 9]].concat();
-    let report = class.grade(&download("a.py", &programs[..9]), "").await;
+    let programs = [&["n = int(input())\nprint(4 if n == 2 else 700700)"][..], &[TWICE; 9], &[PLUS_TWO]].concat();
+    let report = class.grade(&download("a.py", &programs[..10]), "").await;
     assert_eq!(json!([report["warnings"], report["unchecked"]["expected_outputs"]]), json!([[], true]));
     assert_eq!(report["doubted_cases"], json!([]));
     let report = class.grade(&download("a.py", &programs), "").await;
-    assert!(report["warnings"][0].as_str().unwrap().ends_with("no verified solution passes: 2 (hidden)"), "{report}");
-    assert_eq!(column(&report, "grade"), json!(vec![5.0; 10]));
-    assert_eq!(report["hand_ins"][0]["remark"], "fails case 2: wrong answer; case 2 may be wrong");
-    assert_eq!(report["statistics"]["failed_cases"], json!([{"number": 2, "name": "hidden", "failed": 10, "ran": 10}]));
+    assert!(report["warnings"][0].to_string().contains("(1 of 11)"), "{report}");
+    assert!(report["problem_warnings"][0]["details"].to_string().contains("10 of 11 hand-ins fail: 2 (hidden)"));
+    assert_eq!(column(&report, "grade"), json!(vec![Value::Null; 11]));
+    assert!(!files_of(&report).contains("Feedback for"));
+    assert_eq!(report["statistics"]["failed_cases"], json!([{"number": 2, "name": "hidden", "failed": 10, "ran": 11}]));
     assert_eq!(doubted_cases(&report), json!([["400400", "700700", null, "800800", 9, 10]]));
     for secret in ["hidden", "400400", "700700", "800800"] {
         assert!(!files_of(&report).contains(secret), "{secret}");
@@ -189,7 +193,7 @@ async fn a_wrong_case_is_named(site: &TestApp<Processes>) {
     );
     site.database.execute(&damage).await;
     let report = class.grade(&download("a.py", &programs), "").await;
-    assert_eq!(json!([column(&report, "grade"), report["doubted_cases"]]), json!([vec![5.0; 10], []]));
+    assert_eq!(json!([report["unproven"], report["doubted_cases"]]), json!([true, []]));
     assert!(report["warnings"].to_string().contains("the cases in doubt couldn't be read"), "{report}");
 }
 
@@ -200,13 +204,13 @@ async fn a_hard_case_is_not_blamed(site: &TestApp<Processes>) {
 
     let report = class.grade(&download("a.c", &["int main(void) { return 0; }"; 3]), "").await;
     assert!(report["warnings"][0].as_str().unwrap().starts_with("none of the 3"), "{report}");
-    assert_eq!(doubted_cases(&report), json!([["2", "4", null, "", 3, 3]]));
-    assert_eq!(column(&report, "grade"), json!([0.0, 0.0, 0.0]));
+    assert_eq!(doubted_cases(&report), json!([["2", "4", null, "", 3, 3], ["3", "6", null, "", 3, 3]]));
+    assert_eq!(column(&report, "grade"), json!([null, null, null]));
 }
 
 async fn each_case_gets_its_own_cause(site: &TestApp<Processes>) {
     let class = Class::new(site, &[&RIGHT_CASE[..], &[("last.in", "4"), ("last.out", "8")]].concat()).await;
-    let report = class.grade(&download("a.py", &["print({2: 4, 4: 0}[int(input())])"]), "").await;
+    let report = class.grade(&download("a.py", &["print({2: 4, 4: 0}[int(input())])"]), "write_zeros=true").await;
     assert_eq!(column(&report, "remark"), json!(["fails case 2: crashed: KeyError: 3; fails case 3: wrong answer"]));
 }
 
@@ -214,7 +218,7 @@ async fn an_unticked_verdict_counts_until_the_next_version(site: &TestApp<Proces
     let class = Class::new(site, &[]).await;
     let download = download("a.py", &[PLUS_TWO; 2]);
     let unticked = column(&class.grade(&download, "").await, "submission_id")[0].as_str().unwrap().to_owned();
-    class.upload(&RIGHT_CASE).await;
+    class.upload(&[&RIGHT_CASE[..], &MODEL].concat()).await;
     site.print(&["rejudge", "apply", &class.compare(&["--wait"]), "--except", &unticked]);
     for query in ["", "rejudge=true"] {
         let report = class.grade(&download, query).await;
@@ -224,7 +228,7 @@ async fn an_unticked_verdict_counts_until_the_next_version(site: &TestApp<Proces
 
     class.upload(&WRONG_CASE).await;
     assert_eq!(column(&class.grade(&download, "").await, "grade"), json!([null, null]));
-    assert_eq!(column(&class.grade(&download, "rejudge=true").await, "grade"), json!([5.0, 5.0]));
+    assert_eq!(column(&class.grade(&download, "rejudge=true&write_zeros=true").await, "grade"), json!([5.0, 5.0]));
 }
 
 async fn an_unfinished_item_is_not_kept(site: &TestApp<Processes>) {
@@ -248,7 +252,7 @@ async fn the_longest_id_can_be_rejudged(site: &TestApp<Processes>) {
     let download = download("a.py", &[PLUS_TWO]);
     class.upload(&[]).await;
     class.grade(&download, "").await;
-    class.upload(&RIGHT_CASE).await;
+    class.upload(&[&RIGHT_CASE[..], &MODEL].concat()).await;
     assert_eq!(column(&class.grade(&download, "rejudge=true").await, "grade"), json!([5.0]));
 }
 
@@ -264,6 +268,48 @@ async fn a_folder_around_the_download_changes_nothing(site: &TestApp<Processes>)
     let zip_in_zip = zip_of(&[("CS_101_2030_S.zip", within(""))]);
     let event = last_event(site, &format!("{0}/gradings?course_id={0}", class.id), &[("hand_ins", &zip_in_zip)]).await;
     assert!(event["error"].to_string().contains("several students"), "{event}");
+}
+
+/// A zip of texts in which each `^` of a name has this byte in its place.
+fn zip_with_byte(files: &[(&str, &str)], byte: u8) -> Vec<u8> {
+    let mut zip = zip_of(files);
+    for (name, _) in files {
+        let replaced = Vec::from_iter(name.bytes().map(|old| if old == b'^' { byte } else { old }));
+        for at in Vec::from_iter((0..zip.len()).filter(|at| zip[*at..].starts_with(name.as_bytes()))) {
+            zip[at..at + name.len()].copy_from_slice(&replaced);
+        }
+    }
+    zip
+}
+
+async fn undecoded_bytes_withhold_only_a_failing_grade(site: &TestApp<Processes>) {
+    let class = Class::new(site, &[]).await;
+    let project = zip_with_byte(&[("main.py", "print(open('é.txt').read())"), ("^.txt", "4")], 0x82);
+    let download = zip_of(&[
+        ("Ann_1_assignsubmission_file/a.py", &b"print(4) # \xe9"[..]),
+        ("Bob_2_assignsubmission_file/a.py", b"\nprint(4 if '\xe9' == '\\xe9' else 0)"),
+        ("Cid_3_assignsubmission_file/a.zip", &project[..]),
+        ("Dan_4_assignsubmission_file/a.py", b"print(0)"),
+    ]);
+    let report = class.grade(&download, "write_zeros=true").await;
+    assert_eq!(column(&report, "grade"), json!([10.0, null, null, 0.0]));
+    let remarks = column(&report, "remarks");
+    assert!(remarks[1].to_string().contains("line 2 of a.py isn't valid UTF-8"), "{remarks}");
+    assert!(remarks[2].to_string().contains("zip's encoding with --encoding"), "{remarks}");
+    let report = class.grade(&download, "write_zeros=true&encoding=windows-1252").await;
+    assert_eq!(column(&report, "grade"), json!([10.0, 10.0, 10.0, 0.0]));
+}
+
+async fn a_students_name_is_never_guessed(site: &TestApp<Processes>) {
+    let class = Class::new(site, &[]).await;
+    let download = zip_with_byte(&[("index.html", ""), ("^ukasz_1_assignsubmission_file/a.py", TWICE)], 0x9d);
+    let gradebook = b"Identifier,Full name,Grade,Maximum grade\nParticipant 1,\xa3ukasz,,10\n";
+    let files = [("hand_ins", &download[..]), ("gradebook", &gradebook[..])];
+    let address = format!("{0}/gradings?course_id={0}", class.id);
+    let event = last_event(site, &address, &files).await;
+    assert!(event["error"].to_string().contains("ukasz_1_assignsubmission_file/a.py isn't valid UTF-8"), "{event}");
+    let event = last_event(site, &format!("{address}&encoding=windows-1250"), &files).await;
+    assert!(event["report"]["grades_csv"].as_str().unwrap().contains("Łukasz,10"), "{event}");
 }
 
 async fn canvas_students_get_their_names(site: &TestApp<Processes>) {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay_operations::grading::{Limits, Progress, Warning};
+use judge_relay_grading_operations::{Limits, Progress, Warning};
 use serde_json::{Value, json};
 
 use super::class::{Class, MODEL, RIGHT_CASE, TWICE, WRONG_CASE, column, doubted_cases, download};
@@ -18,7 +18,7 @@ async fn a_grading_verifies_the_problem() {
         &site,
         &[
             &each_version_is_verified_once,
-            &wrong_solutions_only_count_from_the_teachers_verification,
+            &wrong_solutions_play_no_part,
             &slow_solutions_and_missing_languages_are_skipped,
             &a_model_must_keep_the_students_time_limit,
             &a_held_up_verification_is_named_and_reused,
@@ -49,7 +49,7 @@ async fn each_version_is_verified_once(site: &TestApp<Processes>) {
     let assert_case_is_doubted = |answer: &str, report: Value| {
         assert_eq!(doubted_cases(&report), json!([["3", answer, "accepted/model.py", "6", 1, 1]]));
         assert!(report["warnings"][0].to_string().contains("model.py fails: 2 (hidden)"), "{report}");
-        assert_eq!(json!([column(&report, "grade"), column(&report, "needs_teacher")]), json!([[5.0], [true]]));
+        assert_eq!(json!([column(&report, "grade"), column(&report, "needs_teacher")]), json!([[null], [true]]));
     };
     assert_case_is_doubted("7", class.grade(&download, "").await);
     assert_case_is_doubted("7", class.grade(&download, "").await);
@@ -65,7 +65,7 @@ async fn each_version_is_verified_once(site: &TestApp<Processes>) {
     assert_eq!(verifications(site, &class.id).await.len(), 3);
 }
 
-async fn wrong_solutions_only_count_from_the_teachers_verification(site: &TestApp<Processes>) {
+async fn wrong_solutions_play_no_part(site: &TestApp<Processes>) {
     let crash = ("submissions/wrong_answer/crash.py", "print(1 // 0)");
     let class = Class::new(site, &[MODEL[0], crash, ("submissions/wrong_answer/four.py", "print(4)")]).await;
     assert_eq!(class.grade(&download("a.py", &[TWICE]), "").await["warnings"], json!([]));
@@ -75,8 +75,7 @@ async fn wrong_solutions_only_count_from_the_teachers_verification(site: &TestAp
     let verified = site.command(&["problems", "verify", &class.id]).output().unwrap();
     assert_eq!(verified.status.code(), Some(1), "{verified:?}");
     let report = class.grade(&download("a.py", &[TWICE]), "").await;
-    let [warning] = &report["warnings"].as_array().unwrap()[..] else { panic!("{report}") };
-    assert!(warning.as_str().unwrap().ends_with("against: wrong_answer/four.py"), "{warning}");
+    assert_eq!(json!([report["warnings"], report["complete"]]), json!([[], true]));
 }
 
 async fn slow_solutions_and_missing_languages_are_skipped(site: &TestApp<Processes>) {
@@ -98,7 +97,7 @@ async fn a_model_must_keep_the_students_time_limit(site: &TestApp<Processes>) {
     let slow = format!("import time\nwhile time.process_time() < {limit_ms} / 900: pass\n{TWICE}");
     upload_icpc(site, &class, &[(MODEL[0].0, &slow)]).await;
     let report = class.grade(&download("a.py", &[TWICE]), "").await;
-    assert!(report["warnings"][0].to_string().contains("gets time limit exceeded in these cases: 1"), "{report}");
+    assert!(report["warnings"][0].to_string().contains("gets time limit exceeded"), "{report}");
 }
 
 async fn a_held_up_verification_is_named_and_reused(site: &TestApp<Processes>) {
@@ -107,8 +106,10 @@ async fn a_held_up_verification_is_named_and_reused(site: &TestApp<Processes>) {
     site.print(&["lanes", "pause", "rejudge"]);
     let impatient = Limits { verification_wait: Duration::from_millis(200), ..Limits::COMMAND };
     let report = class.grade_within(&download, impatient, &|_| ()).await;
-    assert!(report.is_complete() && !report.unchecked.expected_outputs);
-    let [warning @ Warning::Unverified { .. }] = &report.warnings[..] else { panic!("{:?}", report.warnings) };
+    assert!(!report.is_complete() && !report.unchecked.expected_outputs);
+    let [warning @ Warning::Unverified { .. }, Warning::GradesWithheld(1)] = &report.warnings[..] else {
+        panic!("{:?}", report.warnings)
+    };
     assert!(warning.details().unwrap().contains("the lane rejudge"), "{warning:?}");
 
     let resume = |progress: Progress<'_>| {

@@ -69,7 +69,7 @@ async fn downloads_are_graded() {
             &hand_ins::a_crash_names_what_was_left_out,
             &hand_ins::a_driver_gets_the_file_that_it_asks_for,
             &hand_ins::submissions_without_a_file_are_named,
-            &hand_ins::another_course_is_not_offered_for_exclusion,
+            &hand_ins::another_courses_submissions_are_named,
             &hand_ins::feedback_follows_the_hand_ins,
             &gradebook::moodle_gets_its_files_back,
             &gradebook::a_row_gets_only_its_own_hand_in,
@@ -79,6 +79,7 @@ async fn downloads_are_graded() {
             &gradebook::route_and_command_agree,
             &gradebook::an_expected_prompt_is_not_blamed,
             &hand_ins::an_included_rival_stays,
+            &hand_ins::a_reinstated_students_rival_stays_excluded,
             &gradebook::a_mistake_submits_nothing,
         ],
     )
@@ -154,10 +155,10 @@ async fn a_hand_in_without_a_grade_is_named(site: &TestApp<Processes>) {
 #[tokio::test]
 async fn a_slip_gets_its_own_advice() {
     let database = TestDatabase::fresh().await;
-    let zip = tempfile::Builder::new().suffix(".ZIP").tempfile().unwrap();
+    let tar = tempfile::Builder::new().suffix(".TAR").tempfile().unwrap();
     for (arguments, advice) in [
         (vec!["homewrk"], "homewrk cannot be read"),
-        (vec![zip.path().to_str().unwrap()], "unpack it"),
+        (vec![tar.path().to_str().unwrap()], "unpack it"),
         (vec![".", "--pattern", "*.py"], "must be a regular expression"),
         (vec![".", "--pattern", "(.+).py"], "must capture the user"),
     ] {

@@ -67,8 +67,15 @@ impl Teacher<'_> {
         serde_json::Deserializer::from_str(&text).into_iter().next().unwrap().unwrap()
     }
 
+    /// The paths and contents. Two zips of the same files still differ in their dates.
+    fn files_in(&self, zip: &str) -> Vec<(String, Vec<u8>)> {
+        let mut zip = Archive::open(&self.assignment.folder.path().join(zip), None).unwrap();
+        let paths: Vec<String> = zip.paths().collect();
+        paths.into_iter().map(|path| (path.clone(), zip.read(&path, 1 << 20).unwrap())).collect()
+    }
+
     fn feedback(&self, student: &str) -> String {
-        let mut zip = Archive::open(&self.assignment.folder.path().join("feedback.zip")).unwrap();
+        let mut zip = Archive::open(&self.assignment.folder.path().join("feedback.zip"), None).unwrap();
         String::from_utf8(zip.read(&path(student, "feedback.txt"), 1 << 20).unwrap()).unwrap()
     }
 }
@@ -124,7 +131,7 @@ pub(super) async fn moodle_gets_its_files_back(site: &TestApp<Processes>) {
     assert!(teacher.feedback("Zoë Wu_2").contains("points: 2.5 of 5\n"));
     assert!(teacher.feedback("Bob Roe_5").starts_with("Feedback for Bob Roe\nThis hand-in has no automatic grade.\n"));
     assert!(!teacher.feedback("Bob Roe_5").contains("points") && !teacher.feedback("Gone_9").contains("points"));
-    let mut zip = Archive::open(&teacher.assignment.folder.path().join("feedback.zip")).unwrap();
+    let mut zip = Archive::open(&teacher.assignment.folder.path().join("feedback.zip"), None).unwrap();
     assert!(zip.read(&path("Team 1_6", "feedback.txt"), 1 << 20).is_err(), "Moodle would give it to Cy Ode");
 
     for (file, content) in &files[..5] {
@@ -160,7 +167,7 @@ pub(super) async fn a_row_gets_only_its_own_hand_in(site: &TestApp<Processes>) {
     check(0, "5");
     teacher.write("all.zip", zip_of(&[(path("Ann Lee_1", "a.py"), WRONG)]));
     let report = check(0, "0");
-    assert_eq!(report["results"]["items"][0]["score"], 5.0);
+    assert_eq!(report["results"]["items"][0]["score"], 0.0);
     assert_eq!(report["hand_ins"][0]["grade"], 0.0);
     assert!(teacher.feedback("Ann Lee_1").starts_with("Feedback for Ann Lee\npoints: 0 of 5\n"));
 
@@ -182,9 +189,9 @@ pub(super) async fn a_zero_shows_one_try(site: &TestApp<Processes>) {
     teacher.write(&format!("all/{}", path("Ann_1", "a.py")), "open('word' + '.txt')\ninput('Word: ')");
     teacher.write(&format!("all/{}", path("Ann_1", "word.txt")), "");
     teacher.write(&format!("all/{}", path("Bob_2", "a.pdf")), "");
-    let report = teacher.report(1, "all --platform moodle");
+    let report = teacher.report(1, "all --platform moodle --write-zeros");
     let remark = report["hand_ins"][0]["remark"].as_str().unwrap();
-    assert!(remark.starts_with("wrong answer; hint: your program prints a prompt"), "{remark}");
+    assert!(remark.starts_with("wrong answer; hint: the program prints a prompt"), "{remark}");
     let cell = &report["results"]["items"][0]["cells"][&teacher.assignment.course];
     assert_eq!(cell["submission_id"], report["submissions"][0]["id"]);
     let text = teacher.grade(1, "all --platform moodle");
@@ -197,16 +204,16 @@ pub(super) async fn a_second_grading_keeps_her_changes(site: &TestApp<Processes>
     teacher.write("sheet.csv", sheet("70", ""));
     teacher.write("all.zip", zip_of(&[(path("Ann_1", "a.py"), RIGHT), (path("Bob_2", "a.py"), "print('a a')")]));
     let text = teacher.grade(0, MOODLE);
-    for advice in ["use --scale", "use --keep-grades", "Allow updating records", "multiple feedback files"] {
+    for advice in ["use --scale", "--keep-grades=false", "Allow updating records", "multiple feedback files"] {
         assert!(text.contains(advice), "{advice}: {text}");
     }
-    teacher.grade(0, &format!("{MOODLE} --scale --keep-grades"));
+    teacher.grade(0, &format!("{MOODLE} --scale"));
     assert_eq!(teacher.assignment.read("grades.csv"), sheet("70", "50"));
     assert!(!teacher.feedback("Ann_1").contains("points"));
     assert!(teacher.feedback("Bob_2").contains("points: 50 of 100, converted from 2.5 of 5\n"));
 
     teacher.write("all.zip", zip_of(&[(path("Ann_1", "a.pdf"), ""), (path("Bob_2", "a.py"), "print('a a')")]));
-    assert_eq!(teacher.report(0, &format!("{MOODLE} --keep-grades"))["hand_ins"][0]["kept"], true);
+    assert_eq!(teacher.report(0, MOODLE)["hand_ins"][0]["kept"], true);
 }
 
 pub(super) async fn a_platform_gives_the_keys_of_its_pattern(site: &TestApp<Processes>) {
@@ -244,7 +251,7 @@ pub(super) async fn an_expected_prompt_is_not_blamed(site: &TestApp<Processes>) 
     let teacher = Teacher::new(site).await;
     upload_pairs(&site.database.pool, "default", &teacher.assignment.course, &[("21", "Number: 42")]).await;
     teacher.write("all.zip", zip_of(&[(path("Ann_1", "a.py"), "print(3 * int(input('Number: ')))")]));
-    let report = teacher.report(0, "all.zip --platform moodle --feedback feedback.zip");
+    let report = teacher.report(0, "all.zip --platform moodle --feedback feedback.zip --write-zeros");
     assert_eq!(report["hand_ins"][0]["remark"], "wrong answer");
     assert!(teacher.feedback("Ann_1").contains("prints a prompt"));
 }
@@ -285,8 +292,10 @@ pub(super) async fn route_and_command_agree(site: &TestApp<Processes>) {
                 assert_eq!(&report["hand_ins"][at][field], value, "{platform}: {field}");
             }
         }
-        let feedback = STANDARD.decode(report["feedback_zip"].as_str().unwrap()).unwrap();
-        assert_eq!(feedback, fs::read(teacher.assignment.folder.path().join("feedback.zip")).unwrap());
+        teacher.write("route.zip", STANDARD.decode(report["feedback_zip"].as_str().unwrap()).unwrap());
+        let by_route = teacher.files_in("route.zip");
+        assert_eq!(by_route.len(), 2);
+        assert_eq!(by_route, teacher.files_in("feedback.zip"));
         let grades = report["grades_csv"].as_str().unwrap();
         match gradebook {
             Some(_) => assert_eq!(grades, teacher.assignment.read("grades.csv")),

@@ -158,11 +158,13 @@ async fn feedback_quotes_no_secret_driver(site: &TestApp<Processes>) {
         for (user, language, source, kept) in [
             ("ann", "python", "def one(): pass", "runtime error"),
             ("bob", "python", "def one(word): return word", "expected output"),
-            ("cy", "c", "int one(void) { return misspelt; }", "misspelt"),
+            ("cy", "c", "int one(void) { return misspelt; }", "return misspelt"),
+            ("di", "c", "int one(void) { return 1; }", "too many arguments"),
         ] {
             course.judge(user, language, source).await;
             let text = course.feedback(user);
-            assert_eq!((text.contains("password"), text.contains(kept)), (is_public, true), "{text}");
+            let is_printed = is_public && user == "bob";
+            assert_eq!((text.contains("password"), text.contains(kept)), (is_printed, true), "{text}");
         }
     }
 }

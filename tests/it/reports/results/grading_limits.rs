@@ -3,8 +3,8 @@
 use std::io::Write;
 use std::time::Duration;
 
+use judge_relay_grading_operations::{GradebookFile, Input, Limits, Options, Origin, Report, grade};
 use judge_relay_operations::delivery::submissions::from_file::Template;
-use judge_relay_operations::grading::{GradebookFile, Input, Limits, Options, Origin, Report, grade};
 use judge_relay_operations::{Outcome, Session};
 use judge_relay_store::Pool;
 
@@ -20,10 +20,11 @@ async fn grade_within(pool: &Pool, download: &[u8], limits: Limits) -> Outcome<R
         template: Template { problem: "p".to_owned(), ..Template::default() },
         origin: Origin::AnyPlatform,
         pattern: None,
+        encoding: None,
         gradebook: Some(GradebookFile { name: "export".into(), content: GRADEBOOK.into() }),
         column: None,
         policy: Default::default(),
-        writes_zeros: false,
+        confirms: false,
         rejudges: false,
         with_feedback: true,
         limits,

@@ -151,6 +151,93 @@ async fn the_export_follows_the_latest_grading() {
     }
 }
 
+/// `tar` packs the files with these options.
+fn tar_of(files: &[(&str, &[u8])], options: &str) -> Vec<u8> {
+    let folder = tempfile::tempdir().unwrap();
+    for (path, content) in files {
+        let file = folder.path().join(path);
+        fs::create_dir_all(file.parent().unwrap()).unwrap();
+        fs::write(file, content).unwrap();
+    }
+    let packed = std::process::Command::new("tar").args([options, "-", "."]).current_dir(&folder).output().unwrap();
+    assert!(packed.status.success());
+    packed.stdout
+}
+
+/// Each row's student, whether it needs the teacher, and its remark.
+fn rows_of(event: &Value) -> Vec<(&str, bool, &str)> {
+    let rows = event["report"]["hand_ins"].as_array().unwrap_or_else(|| panic!("{event}")).iter();
+    let mut rows = Vec::from_iter(rows.map(|row| {
+        (row["student"].as_str().unwrap(), row["needs_teacher"] == true, row["remark"].as_str().unwrap_or_default())
+    }));
+    rows.sort_unstable();
+    rows
+}
+
+#[actix::test]
+async fn a_plain_zip_is_graded_with_its_tar_files() {
+    let site = site(&[]).await;
+    let work = [("größe/a.py", ACCEPTED.as_bytes())];
+    let compressed = tar_of(&work, "-czf");
+    let download = zip_of(&[
+        ("week2/ann.py", ACCEPTED.as_bytes()),
+        ("week2/bob.tar.gz", &compressed),
+        ("week2/cy/work.tar-1.gz", &compressed),
+        ("week2/dee.TAR", &tar_of(&work, "-cf")),
+        ("week2/eve/work.tgz", &compressed[..compressed.len() / 2]),
+        ("week2/fay.ipynb", b"{}"),
+        ("week2/gus.zip", b"cut short"),
+        ("week2/Thumbs.db", b""),
+    ]);
+    let event = last_event(&site, ROUTE, &[("hand_ins", &download)]).await;
+    let needs = Vec::from_iter(rows_of(&event).into_iter().map(|(student, needs_teacher, _)| (student, needs_teacher)));
+    assert_eq!(needs[..4], [("ann", false), ("bob", false), ("cy", false), ("dee", false)], "{event}");
+    assert_eq!(needs[4..], [("eve", true), ("fay", true), ("gus", true)], "{event}");
+
+    let event = last_event(&site, ROUTE, &[("hand_ins", &download), ("gradebook", b"Student,ID")]).await;
+    assert!(event["error"].to_string().contains("Grade it without one"), "{event}");
+}
+
+#[actix::test]
+async fn files_that_were_not_read_need_the_teacher() {
+    let site = site(&[]).await;
+    let (right, wrong) = (ACCEPTED.as_bytes(), "pass # // verdict: wa".as_bytes());
+    let finished = zip_of(&[("a.py", ACCEPTED)]);
+    let download = zip_of(&[
+        ("Ann_1_assignsubmission_file/a.py", right),
+        ("Ann_1_assignsubmission_file/notes.ipynb", b"{}"),
+        ("Bob_2_assignsubmission_file/a.py", wrong),
+        ("Bob_2_assignsubmission_file/work.ipynb", b"{}"),
+        ("Cy_3_assignsubmission_file/all.zip", &zip_of(&[("start.py", wrong), ("done.zip", &finished)])),
+        ("Dee_4_assignsubmission_file/a.py", wrong),
+        ("Dee_4_assignsubmission_file/more.zip", &zip_of(&[("inner.zip", &finished)])),
+        ("Eve_5_assignsubmission_file/all.zip", &zip_of(&[("a.py", wrong), ("notes.pdf", b"")])),
+        ("late from Flo.py", right),
+    ]);
+    let event = last_event(&site, ROUTE, &[("hand_ins", &download)]).await;
+    let expected =
+        [(false, ""), (true, "work.ipynb"), (true, "done.zip"), (true, "inner.zip"), (false, ""), (true, "path")];
+    let rows = rows_of(&event);
+    assert_eq!(rows.len(), expected.len(), "{event}");
+    for ((student, needs_teacher, remark), (is_needed, word)) in rows.into_iter().zip(expected) {
+        assert!(needs_teacher == is_needed && remark.contains(word), "{student}: {remark}");
+    }
+}
+
+#[test]
+fn other_programs_can_read_the_feedback_zip() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("a.zip"), judge_relay_package::pack([("Zoë 李/feedback.txt", "ok")]).unwrap())
+        .unwrap();
+    let script = r#"unzip -q a.zip && cat 'Zoë 李/feedback.txt' && python3 -c "
+import datetime, zipfile
+[entry] = zipfile.ZipFile('a.zip').infolist()
+print('', entry.filename, datetime.datetime(*entry.date_time).year > 2000)""#;
+    let mut shell = std::process::Command::new("sh");
+    let output = shell.args(["-c", script]).env("LC_ALL", "C.UTF-8").current_dir(&folder).output().unwrap();
+    assert_eq!(String::from_utf8_lossy(&output.stdout), "ok Zoë 李/feedback.txt True\n", "{output:?}");
+}
+
 #[actix::test]
 async fn bad_input_is_named() {
     let site = site(&[]).await;
@@ -174,7 +261,7 @@ async fn bad_input_is_named() {
     assert_eq!(post(&site, "p/gradings", &form).await.paths(), ["query course_id"]);
     for (zip, rule) in [
         (download[..60].to_vec(), "cut short"),
-        (zip_of(&[("1.in", "")]), "look like a download from Moodle"),
+        (zip_of(&[("1.in", "")]), "skipped hand-ins.zip/1.in"),
         (zip_of(&[("ann_101_9001_a.pdf", "")]), "skipped hand-ins.zip/ann_101_9001_a.pdf"),
     ] {
         let line = last_event(&site, ROUTE, &[("hand_ins", &zip)]).await;

@@ -91,7 +91,7 @@ pub(super) async fn a_draft_earns_nothing(site: &TestApp<Processes>) {
     let assignment = Assignment::new(site);
     let options = ["--pattern", "(?<user>[^/]+)/.+"];
     assignment.write("ann/first.py", RIGHT);
-    let earlier = assignment.report(&options)["submissions"][0]["id"].clone();
+    assert_eq!(solved(&assignment.report(&options)), json!([["ann", 1]]));
     for user in ["ann", "bob"] {
         assignment.write(&format!("{user}/first.py"), RIGHT);
         assignment.write(&format!("{user}/main.py"), WRONG);
@@ -99,9 +99,9 @@ pub(super) async fn a_draft_earns_nothing(site: &TestApp<Processes>) {
     for _ in 0..2 {
         let text = assignment.grade_with_exit_code(1, &options);
         assert!(text.contains("check bob: main.py seems to be the main file, but does worse than first.py"), "{text}");
-        assert!(text.contains(&format!("judge-relay exclude {}\n", earlier.as_str().unwrap())), "{text}");
+        assert_eq!(text.matches(" withheld").count(), 2, "{text}");
     }
-    assert_eq!(solved(&assignment.report(&options)), json!([["ann", 1], ["bob", 0]]));
+    assert_eq!(solved(&assignment.report(&options)), json!([["ann", 0], ["bob", 0]]));
     let chosen = assignment.report(&["--pattern", "(?<user>[^/]+)/first.py"]);
     assert_eq!(solved(&chosen), json!([["ann", 1], ["bob", 1]]));
 }
@@ -112,7 +112,24 @@ pub(super) async fn an_included_rival_stays(site: &TestApp<Processes>) {
     assignment.write("ann/main.py", WRONG);
     assert_eq!(solved(&assignment.report(&[])), json!([["ann", 0]]));
     site.print(&["include", "--course", &assignment.course]);
-    assert_eq!(solved(&assignment.report(&[])), json!([["ann", 1]]));
+    // The results agree with the grade, which comes from the main file.
+    assert_eq!(solved(&assignment.report(&[])), json!([["ann", 0]]));
+    let counts =
+        format!("select count(*), count(excluded_at) from submissions where course_id = '{}'", assignment.course);
+    assert_eq!(site.database.row(&counts).await, "2 0");
+}
+
+pub(super) async fn a_reinstated_students_rival_stays_excluded(site: &TestApp<Processes>) {
+    let assignment = Assignment::new(site);
+    let course = &assignment.course;
+    assignment.write("ann/final.py", RIGHT);
+    assignment.write("ann/main.py", WRONG);
+    site.print(&["disqualify", "--user", "ann", "--course", course]);
+    assert_eq!(solved(&assignment.report(&[])), json!([]));
+    site.print(&["reinstate", "--user", "ann", "--course", course]);
+    let counted = format!("select verdict from submissions where course_id = '{course}' and excluded_at is null");
+    assert_eq!(site.database.rows(&counted).await, ["runtime_error"]);
+    assert_eq!(solved(&assignment.report(&[])), json!([["ann", 0]]));
 }
 
 pub(super) async fn a_zip_is_read_like_a_folder(site: &TestApp<Processes>) {
@@ -206,7 +223,7 @@ pub(super) async fn an_accepted_project_keeps_its_key(site: &TestApp<Processes>)
     let mut submit = site.command(&["submissions", "submit", "body.json", "--key", &key, "--wait"]);
     assert!(submit.current_dir(&assignment.folder).output().unwrap().status.success());
     let text = assignment.grade_with_exit_code(0, &[]);
-    assert!(text.contains("[1/1] ann: accepted (unchanged)") && !text.contains("earlier runs"), "{text}");
+    assert!(text.contains("[1/1] ann: accepted (unchanged)") && !text.contains("from elsewhere"), "{text}");
 
     assignment.write("ann/util.py", "def echo(): pass");
     assert!(assignment.grade_with_exit_code(0, &[]).contains("[1/1] ann: wrong_answer"));
@@ -222,7 +239,7 @@ pub(super) async fn several_tries_give_one_result(site: &TestApp<Processes>) {
     let options = ["--pattern", "(?<user>[^/]+)/.+", "--feedback", "feedback"];
     for counts in ["2 submitted, 0 unchanged", "0 submitted, 2 unchanged"] {
         let text = assignment.grade_with_exit_code(0, &options);
-        assert!(text.contains(counts) && text.contains("[2/2]") && !text.contains("earlier runs"), "{text}");
+        assert!(text.contains(counts) && text.contains("[2/2]") && !text.contains("from elsewhere"), "{text}");
         for user in ["ann", "bob"] {
             let text = assignment.read(&format!("feedback/{user}/feedback.txt"));
             assert!(text.matches("verdict: ").count() == 1 && text.contains("verdict: accepted"), "{text}");
@@ -233,7 +250,8 @@ pub(super) async fn several_tries_give_one_result(site: &TestApp<Processes>) {
 
     let best = report["submissions"][0]["id"].as_str().unwrap();
     assert!(site.command(&["exclude", best]).output().unwrap().status.success());
-    assert_eq!(column(&assignment.report(&options)["unexplained_submissions"], "user_id"), json!(["ann"]));
+    // Her other try doesn't take its place.
+    assert_eq!(solved(&assignment.report(&options)), json!([["bob", 1]]));
 }
 
 pub(super) async fn an_unfair_zero_is_explained(site: &TestApp<Processes>) {
@@ -305,17 +323,11 @@ pub(super) async fn submissions_without_a_file_are_named(site: &TestApp<Processe
     let from_site = site.database.row(&format!("select {from_site}")).await;
 
     let unexplained = &assignment.report(&[])["unexplained_submissions"];
-    assert_eq!(column(unexplained, "user_id"), json!(["bob", "cy", "dee"]));
-    assert_eq!(column(unexplained, "origin"), json!(["earlier_run", "earlier_run", "elsewhere"]));
+    assert_eq!(column(unexplained, "user_id"), json!(["bob", "dee"]));
     let text = assignment.grade_with_exit_code(0, &["--feedback", "feedback"]);
     assert!(text.contains(&from_site), "{text}");
-    assert!(assignment.read("feedback/cy.py.feedback.txt").contains("yes\nThis result comes from another submission"));
-
-    let command = text.lines().find_map(|line| line.strip_prefix("  judge-relay ")).unwrap();
-    assert!(site.command(&command.split(' ').collect::<Vec<_>>()).output().unwrap().status.success());
-    // Bob may be of another group, so the command spares him.
-    let report = assignment.report(&[]);
-    assert_eq!(column(&report["results"]["items"], "solved"), json!([1, 1, 0, 0]));
+    assert!(assignment.read("feedback/cy.py.feedback.txt").contains("solved: no"));
+    assert_eq!(column(&assignment.report(&[])["results"]["items"], "solved"), json!([1, 1, 0, 0]));
     assert!(site.command(&["exclude", unexplained[0]["id"].as_str().unwrap()]).output().unwrap().status.success());
 
     assignment.write("bob.py", RIGHT);
@@ -323,14 +335,14 @@ pub(super) async fn submissions_without_a_file_are_named(site: &TestApp<Processe
     assert!(text.contains("are excluded: 1.") && text.contains("download/bob.py"), "{text}");
 }
 
-pub(super) async fn another_course_is_not_offered_for_exclusion(site: &TestApp<Processes>) {
+pub(super) async fn another_courses_submissions_are_named(site: &TestApp<Processes>) {
     let assignment = Assignment::new(site);
     assignment.write("ann.py", RIGHT);
     assignment.grade_with_exit_code(0, &[]);
     let mut without_course = site.command(&["submissions", "submit", "download", "--problem", "echo"]);
     let output = without_course.current_dir(&assignment.folder).output().unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
-    assert!(text.contains("from elsewhere") && !text.contains("earlier runs"), "{text}");
+    assert!(text.contains("from elsewhere"), "{text}");
 }
 
 pub(super) async fn feedback_follows_the_hand_ins(site: &TestApp<Processes>) {

@@ -2,6 +2,7 @@
 
 mod class;
 mod class_drivers;
+mod class_proof;
 mod class_verification;
 mod downloads;
 mod folder;
@@ -11,8 +12,12 @@ mod grading_limits;
 mod grading_route;
 mod hand_ins;
 mod recount;
+mod scales;
+mod stored_gradings;
 
 use judge_relay_store::delivery::submissions::NewSubmission;
+use judge_relay_store::reports::result_table::{self, ResultFilter};
+use serde_json::Value;
 
 use crate::harness::command::{run, run_on};
 use crate::harness::database::TestDatabase;
@@ -141,4 +146,40 @@ async fn a_large_table_is_sorted_in_parts() {
     assert!(page("after=u0999").await.contains("u1000"));
     let in_scope = page("problem_id=problem&skip=1000").await;
     assert!(in_scope.contains("u1000") && !in_scope.contains("too large to sort"));
+}
+
+/// The unit tests of `shared_tables` decide when a table is reused. This is what tells them about an action.
+#[actix::test]
+async fn an_operators_action_shows_in_a_shared_table() {
+    let scene = scene().await;
+    let of_user = |number| NewSubmission { user_id: format!("u{number:03}"), ..new_submission(&format!("{number}")) };
+    scene.database.submit_all(&Vec::from_iter((0..=600).map(of_user))).await;
+    scene.database.execute("update submissions set tenant = 'judge'").await;
+    let session = scene.session(OPERATOR).await;
+    let is_shown = async || scene.page(&session, "results").await.text.contains("<tr data-key=\"u000\"");
+    assert!(is_shown().await);
+    let id = scene.database.row("select id from submissions where user_id = 'u000'").await;
+    let answer = scene.act(OPERATOR, &format!("/v1/admin/submissions/{id}:exclude"), &Value::Null).await;
+    assert_eq!(answer.status, 200, "{answer:?}");
+    assert!(!is_shown().await);
+
+    let course = ResultFilter { course_id: Some("c".to_owned()), ..ResultFilter::default() };
+    let read = async |tenant: &str, filter: &ResultFilter| {
+        result_table::latest_actions(&scene.pool, tenant, filter).await.unwrap()
+    };
+    let whole = ResultFilter::default();
+    for change in [
+        "insert into rejudge_batches (id, tenant, created_by, selection, lane, open_max)
+         values (new_id(), 'judge', 'ann', '{}', 'rejudge', 1)",
+        "update rejudge_batches set state = 'done', selected_at = now(), finished_at = now()",
+        "insert into chosen_submissions values ('judge', 'c', '', 'p', 'u001', null, now(), now(), true)",
+        r#"insert into operator_actions (id, actor, action, target, outcome, details)
+           values (lpad('', 32, '0')::uuid, 'ann', 'user.erase', 'committed late', 'done', '{"tenant": "judge"}')"#,
+    ] {
+        let before = [read("judge", &course).await, read("judge", &whole).await, read("other", &whole).await];
+        scene.database.execute(change).await;
+        assert_ne!(read("judge", &course).await, before[0], "{change}");
+        assert_ne!(read("judge", &whole).await, before[1], "{change}");
+        assert_eq!(read("other", &whole).await, before[2], "{change}");
+    }
 }

@@ -223,11 +223,13 @@ fn cell_of(all: &[&Known]) -> Value {
         "solved_at": accepted.map(|index| all[index].at),
         "score": score,
         "max_score": score.map(|_| 100.0),
+        "combined": false,
         "submission_id": best.map(|index| all[index].id),
         "submitted_at": best.map(|index| all[index].at),
         "expired": false,
         "attempts": before.iter().filter(|one| one.kind.is_some_and(|kind| kind != "CompileError")).count(),
         "unjudged": all.iter().any(|one| one.is_open),
+        "withheld": false,
         "outdated": false,
         "last_submission_id": all.last().unwrap().id,
     })

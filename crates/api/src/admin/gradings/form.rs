@@ -14,7 +14,7 @@ use utoipa::ToSchema;
 
 use crate::ApiError;
 
-const GRADEBOOK_BYTES_MAX: usize = 4 << 20;
+pub(super) const GRADEBOOK_BYTES_MAX: usize = 4 << 20;
 const CHUNK_BYTES: u64 = 64 << 10;
 /// The parser keeps all bytes in memory while it looks for the start of a file.
 const UNPARSED_BYTES_MAX: usize = 1 << 20;

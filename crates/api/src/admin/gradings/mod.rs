@@ -2,14 +2,16 @@
 
 mod form;
 mod report;
+pub(crate) mod stored;
 mod stream;
 
 use actix_web::{HttpResponse, web};
 use judge_relay_grading::download::platforms::Platform;
 use judge_relay_grading::grades::assignment::Policy;
 use judge_relay_grading::hand_ins::pattern::Pattern;
+use judge_relay_grading_operations::{GradebookFile, Limits, Options, Origin};
+use judge_relay_judging::encoding::Encoding;
 use judge_relay_operations::delivery::submissions::from_file::{Template, parse_option};
-use judge_relay_operations::grading::{GradebookFile, Limits, Options, Origin};
 use judge_relay_operations::problems;
 use serde_json::Value;
 use tokio::runtime::Handle;
@@ -36,16 +38,19 @@ query! {
         platform: Option<Platform> = parsed("must be moodle, canvas or blackboard", Platform::of_option),
         /// A regular expression that selects the programs by their full path and captures a group named `user`
         pattern: Option<String> = verbatim(),
+        /// The encoding of any hand-ins, file names and gradebook that aren't valid UTF-8, such as `gbk` or
+        /// `windows-1252`
+        #[param(value_type = Option<String>)]
+        encoding: Option<Encoding> = typed("must be an encoding such as gbk, shift_jis or windows-1252"),
         /// The gradebook column to write the grades to. For Canvas, the default is the column with the same name as the
         /// problem
         column: Option<String> = verbatim(),
         /// Scale the problem's points to the assignment's maximum in the gradebook
         #[param(value_type = Option<bool>)]
         scale: bool = flag(),
-        /// Only fill in the gradebook's empty cells
-        #[param(value_type = Option<bool>)]
-        keep_grades: bool = flag(),
-        /// Write the zeros that would otherwise be withheld because the problem may be at fault
+        /// Keep the grades in the gradebook that were entered by hand. Defaults to true
+        keep_grades: Option<bool> = boolean(),
+        /// Confirm that the problem is right although it isn't proven, which releases the withheld grades
         #[param(value_type = Option<bool>)]
         write_zeros: bool = flag(),
         /// Start by rejudging the problem's outdated submissions in the course or contest, except for verdicts that
@@ -62,7 +67,8 @@ query! {
 
 /// Grades a download from Moodle, Canvas or Blackboard and returns the grades and feedback.
 ///
-/// If the problem has unverified model solutions, the grading verifies them too.
+/// If the problem has unverified model solutions, the grading verifies them too. The result is stored, so you can
+/// read it again without the download.
 ///
 /// The grading stops when the client disconnects, when the replica shuts down, or after 30 minutes. To continue it,
 /// resend the same request to any replica. Nothing is judged twice.
@@ -70,8 +76,8 @@ query! {
     post, path = "/v1/admin/problems/{problem_id}/gradings", tag = "operators",
     params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
     request_body(content = GradingForm, content_type = "multipart/form-data",
-        description = "Send the platform's zip as the `hand_ins` file and, optionally, its CSV as the `gradebook` \
-            file"),
+        description = "Send the platform's zip, or a zip with one file or folder per student, as the `hand_ins` \
+            file. With a platform's zip, you can also send its CSV as the `gradebook` file"),
     responses(
         (status = 200,
             description = "Server-sent events that each contain a GradingEvent as JSON. You get the progress every \
@@ -140,9 +146,7 @@ fn options(
     limits: Limits,
 ) -> Result<Options, ApiError> {
     let invalid = |name, rule| ApiError::Invalid(vec![problem(name, rule)]);
-    for (name, is_given) in
-        [("scale", query.scale), ("keep_grades", query.keep_grades), ("column", query.column.is_some())]
-    {
+    for (name, is_given) in [("scale", query.scale), ("column", query.column.is_some())] {
         if is_given && gradebook.is_none() {
             return Err(invalid(name, "needs a gradebook; add the file, or leave this out".to_owned()));
         }
@@ -157,10 +161,11 @@ fn options(
         },
         origin: query.platform.map_or(Origin::AnyPlatform, Origin::Platform),
         pattern: query.pattern.as_deref().map(parse_pattern).transpose().map_err(|rule| invalid("pattern", rule))?,
+        encoding: query.encoding,
         gradebook: gradebook.map(|content| GradebookFile { name: "gradebook.csv".into(), content }),
         column: query.column,
-        policy: Policy { scales: query.scale, keeps_grades: query.keep_grades },
-        writes_zeros: query.write_zeros,
+        policy: Policy { scales: query.scale, keeps_grades: query.keep_grades.unwrap_or(true) },
+        confirms: query.write_zeros,
         rejudges: query.rejudge,
         with_feedback: true,
         limits,

@@ -2,14 +2,12 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use judge_relay_grading::feedback;
+use judge_relay_grading::feedback::{self, FeedbackFile};
 use judge_relay_grading::grades::evidence::Unchecked;
 use judge_relay_grading::grades::statistics::Statistics;
-use judge_relay_grading::grades::table::{Need, Row, Table};
+use judge_relay_grading::grades::table::{Need, Row};
 use judge_relay_grading::grades::warning::Warning;
-use judge_relay_operations::common::spreadsheet::{BYTE_ORDER_MARK, Dialect};
-use judge_relay_operations::grading::{DoubtedCase, GradedProblem, Report};
-use judge_relay_store::reports::result_table::CountedSubmission;
+use judge_relay_grading_operations::{CountedSubmission, DoubtedCase, GradedProblem, Report, table_as_csv};
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -24,13 +22,13 @@ pub struct GradingReport {
     /// Whether each hand-in has a grade that can be relied on.
     complete: bool,
     problem: GradedProblem,
-    /// The signs that the problem is at fault. They may name secret cases, and quote the driver.
+    /// Why grades are withheld. These warnings may name secret cases, and quote the driver.
     problem_warnings: Vec<ProblemWarning>,
     /// Up to three of the cases that those warnings are about, even if they're secret.
     doubted_cases: Vec<DoubtedCase>,
     unchecked: Unchecked,
     statistics: Statistics,
-    /// moodle, canvas or blackboard.
+    /// moodle, canvas or blackboard. It's empty for a plain zip.
     platform: String,
     /// The number of hand-ins that this request has submitted.
     submitted: usize,
@@ -38,6 +36,8 @@ pub struct GradingReport {
     unchanged: usize,
     /// Whether a hand-in has no grade because its result is from an older version of the problem; see `rejudge`.
     outdated: bool,
+    /// Whether grades are withheld until the problem is proven or confirmed; see `write_zeros`.
+    unproven: bool,
     /// Those that need the teacher come first.
     hand_ins: Vec<GradedHandIn>,
     /// What the teacher should know before the files go to the platform. Those about the problem come first.
@@ -52,11 +52,11 @@ pub struct GradingReport {
     column: Option<String>,
     /// The filled gradebook. Without a gradebook, it is the table of hand-ins.
     grades_csv: String,
-    /// A zip with a text file for each judged hand-in, in Base64.
+    /// A zip with a text file for each judged hand-in, in Base64. An unproven problem's hand-ins don't get one.
     feedback_zip: String,
 }
 
-/// A sign that the problem is at fault.
+/// A reason to check the problem.
 #[derive(Serialize, ToSchema)]
 pub struct ProblemWarning {
     /// It is in `warnings` too.
@@ -80,7 +80,7 @@ pub struct GradedHandIn {
     grade: Option<f64>,
     /// Instead of the grade, for a problem without points and without a gradebook.
     solved: Option<bool>,
-    /// Whether `keep_grades` has kept another grade.
+    /// Whether the gradebook keeps another grade, which was entered by hand.
     kept: bool,
     /// The other grade that the gradebook had.
     replaces: Option<f64>,
@@ -117,11 +117,7 @@ impl GradingReport {
             None => (table_as_csv(&report.hand_ins), Default::default()),
         };
         warnings.extend(report.faults.iter().map(ToString::to_string).chain(summary.all_warnings()));
-        if !report.mismatches.earlier.is_empty() {
-            let count = report.mismatches.earlier.len();
-            warnings.push(format!("submissions of earlier gradings still count in the course's results: {count}"));
-        }
-        let others = report.mismatches.earlier.into_iter().chain(report.mismatches.others);
+        let others = report.other_submissions.into_iter();
         let other = |CountedSubmission { id, user_id, .. }| OtherSubmission { id, user_id };
         report.hand_ins.sort_by_key(|row| row.need);
         Ok(GradingReport {
@@ -135,6 +131,7 @@ impl GradingReport {
             submitted: report.graded.len() - unchanged,
             unchanged,
             outdated,
+            unproven: is_unproven(&report.warnings),
             hand_ins: report.hand_ins.into_iter().map(GradedHandIn::of).collect(),
             warnings,
             notes,
@@ -142,22 +139,19 @@ impl GradingReport {
             other_submissions: others.take(OTHER_SUBMISSIONS_MAX).map(other).collect(),
             column,
             grades_csv,
-            feedback_zip: STANDARD.encode(feedback::pack(&report.feedback.files).map_err(|error| {
-                log::error!("the feedback of a grading cannot be packed: {error}");
-                ApiError::Internal
-            })?),
+            feedback_zip: feedback_zip(&report.feedback.files)?,
         })
     }
 }
 
 impl ProblemWarning {
-    fn of(warning: &Warning) -> ProblemWarning {
+    pub(super) fn of(warning: &Warning) -> ProblemWarning {
         ProblemWarning { text: warning.to_string(), details: warning.details() }
     }
 }
 
 impl GradedHandIn {
-    fn of(row: Row) -> GradedHandIn {
+    pub(super) fn of(row: Row) -> GradedHandIn {
         GradedHandIn {
             remark: row.remark(),
             remarks: row.remarks.iter().map(ToString::to_string).collect(),
@@ -175,9 +169,15 @@ impl GradedHandIn {
     }
 }
 
-fn table_as_csv(hand_ins: &[Row]) -> String {
-    let Table { head, rows } = Table::of(hand_ins);
-    let mut csv = format!("{BYTE_ORDER_MARK}{}", Dialect::DecimalPoint.line(&head));
-    csv.extend(rows.iter().map(|row| Dialect::DecimalPoint.line(row)));
-    csv
+pub(super) fn is_unproven(warnings: &[Warning]) -> bool {
+    warnings.iter().any(|warning| matches!(warning, Warning::GradesWithheld(_)))
+}
+
+/// In Base64.
+pub(super) fn feedback_zip(files: &[FeedbackFile]) -> Result<String, ApiError> {
+    let zip = feedback::pack(files).map_err(|error| {
+        log::error!("the feedback of a grading cannot be packed: {error}");
+        ApiError::Internal
+    })?;
+    Ok(STANDARD.encode(zip))
 }

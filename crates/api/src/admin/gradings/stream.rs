@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use actix_web::web::Bytes;
 use futures_util::{Stream, StreamExt, stream};
-use judge_relay_operations::grading::{self, Input, Options, Progress};
+use judge_relay_grading_operations::{self as grading, Input, Options, Progress};
 use judge_relay_operations::{InvalidField, OperationError};
 use serde::Serialize;
 use tokio::runtime::Handle;

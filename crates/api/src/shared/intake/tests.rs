@@ -83,7 +83,6 @@ impl Replica {
         let item = NewSubmission {
             id: SubmissionId(Uuid::nil()),
             idempotency_key: String::new(),
-            body_hash: [0; 32],
             content_hash: [0; 32],
             external_id: None,
             user_id: user.to_owned(),

@@ -41,6 +41,8 @@ pub(super) struct Counts {
 struct Entries {
     unread_jobs: u64,
     unread_results: u64,
+    /// Whether they are unread or unacknowledged.
+    results: u64,
     unacknowledged: u64,
 }
 
@@ -59,6 +61,12 @@ impl Counts {
         }
     }
 
+    /// PostgreSQL counts a job until its result is applied, which may wait in Redis.
+    fn at_judge(&self) -> Option<u64> {
+        let buffered = self.streams.map_or(0, |entries| entries.results);
+        Some(self.submissions?.all.at_controller.unsigned_abs().saturating_sub(buffered))
+    }
+
     fn in_outbox(&self, count: fn(&Waiting) -> i64) -> Option<i64> {
         Some(self.outbox.as_ref()?.iter().map(count).sum())
     }
@@ -70,6 +78,7 @@ impl Entries {
         let mut entries = Entries {
             unread_jobs: 0,
             unread_results: results.length.saturating_sub(results.pending),
+            results: results.length,
             unacknowledged: results.pending,
         };
         for lane in context.api.lane_names().await.ok()?.iter() {
@@ -104,7 +113,7 @@ pub(super) fn picture(context: &PageContext, processes: &[InstanceActors], count
                 (publisher)
                 (queue("streams", L::EntriesInStreams, in_streams(|entries| entries.unread_jobs)))
                 (dispatcher)
-                (queue("judge", L::JobsAtJudge, counts.submissions.map(|counts| number(counts.all.at_controller))))
+                (queue("judge", L::JobsAtJudge, counts.at_judge().map(number)))
                 (verifier)
                 (queue("results", L::ResultsBuffered, in_streams(|entries| entries.unread_results)))
                 (applier)
@@ -117,6 +126,7 @@ pub(super) fn picture(context: &PageContext, processes: &[InstanceActors], count
             div.sum {
                 h3 { (context.label(L::EverySubmissionCounted)) }
                 @if let Some(counts) = submissions { (sum(context, &counts)) } @else { p { "–" } }
+                small { (context.label(L::SumIncludesCopies)) }
             }
         }
     }
@@ -178,6 +188,7 @@ fn state(context: &PageContext, instance: &Instance<'_>, has_others: bool) -> Ma
     let crash = Button::plain(context, instance.route("crash"), labels, &instance.name());
     let crash = Button { looks: "danger", sends: &sends, ..crash };
     let has_just_crashed = instance.has_just_crashed(context);
+    let uptime = (context.now - instance.process.started_at).abs();
     html! {
         div.state data-key=(id) {
             @if has_others { small { (verbatim(&instance.host)) } }
@@ -191,7 +202,7 @@ fn state(context: &PageContext, instance: &Instance<'_>, has_others: bool) -> Ma
             } @else if let Some(since) = instance.since_crash(context) {
                 small.one-line.recent[has_just_crashed] { (context.named(L::Crashed, &span(context.preferences, since))) }
             } @else {
-                small.one-line { (context.label(L::NoCrash)) }
+                small.one-line { (context.named(L::NoCrash, &span(context.preferences, uptime))) }
             }
         }
     }

@@ -8,7 +8,7 @@ use maud::{Markup, html};
 
 use crate::context::PageContext;
 use crate::labels::Label as L;
-use crate::parts::{duration, number, span};
+use crate::parts::{number, span, upper_bound};
 
 /// This process's latest gauges of tables and streams, a few seconds old at most. `None`: they could not be collected.
 #[derive(Clone, Debug, Default)]
@@ -58,6 +58,8 @@ struct Stage<'a> {
     oldest_seconds: Option<f64>,
     /// The statistics series that gives its rate.
     passes: Option<statistics::Stage>,
+    /// The series that gives the time spent in it, if one does, and the label of that time.
+    takes: Option<(statistics::Stage, L)>,
     /// Further details.
     more: Vec<(L, String)>,
     /// The actors whose dead letters belong here.
@@ -75,6 +77,7 @@ pub(super) fn stages(
     let waiting = |label, depth: Option<Depth>, passes, boundaries| Stage {
         label,
         passes,
+        takes: None,
         count: depth.map(|depth| depth.count),
         oldest_seconds: depth.map(|depth| depth.oldest_seconds),
         more: Vec::new(),
@@ -85,6 +88,7 @@ pub(super) fn stages(
     let at_controller = Stage {
         label: L::AtTheController,
         passes: Some(statistics::Stage::Judge),
+        takes: Some((statistics::Stage::Judge, L::MostWithin)),
         count: gauges.outbox.map(|_| gauges.attempts.iter().map(|(_, count)| count).sum()),
         oldest_seconds: Some(oldest_attempt.unwrap_or(0.0)),
         more: vec![
@@ -99,14 +103,18 @@ pub(super) fn stages(
         Some(statistics::Stage::Submit),
         &["OutboxPoller", "StreamPublisher"] as &[&str],
     );
+    // This includes the time in the lane's stream, which holds only the front of the queue.
+    outbox.takes = Some((statistics::Stage::Post, L::MostSentWithin));
     outbox.more.push((L::HeldForTheJudge, known(facts.map(|facts| facts.controller.held))));
     let mut events = waiting(L::EventsToPublish, gauges.events, Some(statistics::Stage::Verdict), &[]);
     events.more.push((L::Quarantine, known(facts.map(|facts| facts.quarantined))));
+    let mut results = waiting(L::ResultsToApply, gauges.buffered, Some(statistics::Stage::Apply), &["ResultApplier"]);
+    results.takes = Some((statistics::Stage::Apply, L::MostWithin));
     let stages = [
         outbox,
         waiting(L::InTheStreams, gauges.streams, Some(statistics::Stage::Post), &["PelReaper"]),
         at_controller,
-        waiting(L::ResultsToApply, gauges.buffered, Some(statistics::Stage::Apply), &["ResultApplier"]),
+        results,
         events,
     ];
     html! { ol.flow aria-label=(context.label(L::Journey)) { @for one in &stages { (stage(context, one, facts, statistics)) } } }
@@ -119,6 +127,7 @@ fn known(count: Option<i64>) -> String {
 /// A stage always has the same lines, so that nothing below it moves.
 fn stage(context: &PageContext, stage: &Stage<'_>, facts: Option<&Facts>, statistics: Option<&Statistics>) -> Markup {
     let passed = stage.passes.and_then(|passes| statistics?.stage(passes));
+    let most = stage.takes.and_then(|(takes, _)| statistics?.stage(takes)?.figures.p95);
     let failures: Option<i64> = facts.map(|facts| {
         facts
             .dead_letters
@@ -137,8 +146,10 @@ fn stage(context: &PageContext, stage: &Stage<'_>, facts: Option<&Facts>, statis
                 dd { @if let Some(seconds) = oldest { (span(context.preferences, chrono::TimeDelta::seconds(seconds as i64))) } @else { "–" } }
                 dt { (context.label(L::LastHour)) }
                 dd { @if let Some(passed) = passed { a href=(context.to("charts")) { (number(passed.figures.passed)) } } @else { "–" } }
-                dt { (context.label(L::MostWithin)) }
-                dd { @if let Some(most) = passed.and_then(|passed| passed.figures.p95) { (duration(context.preferences, most.ms)) } @else { "–" } }
+                @if let Some((_, label)) = stage.takes {
+                    dt { (context.label(label)) }
+                    dd { @if let Some(most) = most { (upper_bound(context.preferences, most)) } @else { "–" } }
+                }
                 @for (label, value) in &stage.more { dt { (context.label(*label)) } dd { (value) } }
                 @if !stage.boundaries.is_empty() {
                     dt { (context.label(L::Failures)) }

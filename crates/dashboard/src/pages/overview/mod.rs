@@ -94,9 +94,24 @@ pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
 
 /// How many of the overview's notices are urgent for this reader.
 pub(crate) async fn urgent_notices(context: &PageContext) -> usize {
+    recent_notices(context).await.iter().filter(|notice| notice.urgent).count()
+}
+
+/// The notices that may explain why a submission waits, for the pages of submissions and batches.
+pub(super) async fn outages(context: &PageContext) -> Markup {
+    let notices = recent_notices(context).await;
+    html! { @for notice in notices.iter().filter(|notice| notice.delays_judging()) {
+        p.alarm data-code=(notice.code) {
+            (context.label(L::MayBeDelayedBy)) " "
+            a href=(context.to("")) { (context.preferences.phrase(&notice.phrase)) }
+        }
+    } }
+}
+
+async fn recent_notices(context: &PageContext) -> Vec<Notice> {
     let reader = format!("{:?}", whose(&context.caller));
     let facts = context.caller.view(panels::load_rarely(context, &reader, facts_query(context)).await);
-    notices::of_panel(context, &facts, false).iter().filter(|notice| notice.urgent).count()
+    notices::of_panel(context, &facts, false)
 }
 
 fn facts_query(context: &PageContext) -> impl AsyncFnOnce(&Pool) -> StoreResult<Facts> + use<> {
@@ -129,6 +144,9 @@ fn summary(context: &PageContext, notices: &[Notice], tiles: &Tiles, is_current:
 
 fn controller_state(controller: &ControllerStatus) -> L {
     match controller.state {
+        Availability::Available if controller.judge == JudgeKind::Judger && controller.observer_error.is_some() => {
+            L::JudgerIsNotResponding
+        }
         Availability::Available if controller.no_judger => L::NothingIsJudged,
         Availability::Available => L::Available,
         Availability::Unreachable => L::NotReached,
@@ -150,7 +168,8 @@ fn controller(context: &PageContext, controller: &ControllerStatus) -> Markup {
             @if let Some(undelivered) = controller.undelivered { div { dt { (context.label(L::Undelivered)) } dd { (number(undelivered)) } } }
         }
         @match controller.judgers.as_deref() {
-            None => p.quiet { (context.label(L::JudgersUnknown)) },
+            None if needs_observer_key(controller) => p.quiet { (context.label(L::JudgersUnknown)) },
+            None => p.quiet { (context.label(L::JudgeStatusIsMissingHelp)) },
             Some([]) if controller.judge == JudgeKind::Judger => p { (context.preferences.text(StatusText::NoSandbox)) },
             Some([]) => p { (context.preferences.text(NoticeCode::NoJudger)) },
             Some(judgers) => ul.judgers tabindex="0" aria-label=(context.label(judgers_label(controller))) { @for judger in judgers { li {
@@ -160,6 +179,11 @@ fn controller(context: &PageContext, controller: &ControllerStatus) -> Markup {
             } } },
         }
     }
+}
+
+/// Whether that is why the workers are unknown. The included judger needs no key, and a key that fails leaves an error.
+fn needs_observer_key(controller: &ControllerStatus) -> bool {
+    controller.judge == JudgeKind::Heng && controller.observer_error.is_none()
 }
 
 fn judgers_label(controller: &ControllerStatus) -> L {

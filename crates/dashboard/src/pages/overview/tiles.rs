@@ -8,10 +8,10 @@ use judge_relay_store::operator::dead_letters::Group;
 use judge_relay_store::reports::statistics::{Stage, Statistics};
 use maud::{Markup, html};
 
-use super::controller_state;
+use super::{controller_state, needs_observer_key};
 use crate::context::PageContext;
 use crate::labels::{Label as L, fill};
-use crate::parts::{duration, number, rate, span};
+use crate::parts::{number, rate, span, upper_bound};
 
 /// A wait for a verdict stands out above the first of these, and is an alarm above the second.
 const SLOW: [TimeDelta; 2] = [TimeDelta::minutes(1), TimeDelta::minutes(5)];
@@ -96,13 +96,13 @@ fn per_minute(context: &PageContext, recent: &Statistics, stage: Stage) -> Optio
 /// The slowest lane, except the one for rejudges, which are meant to wait.
 fn latency(context: &PageContext, recent: &Statistics) -> Option<Tile> {
     let lanes = recent.stage(Stage::Verdict)?.lanes.iter().filter(|one| one.lane != "rejudge");
-    let (lane, ms) = lanes
-        .filter_map(|one| Some((&one.lane, one.figures.p95?.ms)))
-        .max_by(|one, other| one.1.total_cmp(&other.1))?;
+    let (lane, most) = lanes
+        .filter_map(|one| Some((&one.lane, one.figures.p95?)))
+        .max_by(|one, other| one.1.ms.total_cmp(&other.1.ms))?;
     Some(Tile {
-        value: duration(context.preferences, ms),
+        value: upper_bound(context.preferences, most),
         note: context.named(L::InLane, lane),
-        colour: colour_of(TimeDelta::milliseconds(ms as i64)),
+        colour: colour_of(TimeDelta::milliseconds(most.ms as i64)),
         page: Some(format!("charts?lane={lane}")),
     })
 }
@@ -137,8 +137,12 @@ fn judgers(context: &PageContext, controller: &ControllerStatus) -> Tile {
         None => "",
     };
     let Some(judgers) = &controller.judgers else {
-        let note = context.label(if state == L::Available { L::NeedsObserverKey } else { state }).to_owned();
-        return Tile { value: "–".to_owned(), note, colour, page: None };
+        let cause = match state {
+            L::Available if needs_observer_key(controller) => L::NeedsObserverKey,
+            L::Available => L::JudgeStatusIsMissing,
+            _ => state,
+        };
+        return Tile { value: "–".to_owned(), note: context.label(cause).to_owned(), colour, page: None };
     };
     let (load, capacity) = judgers.iter().fold((0, 0), |sum, judger| (sum.0 + judger.load, sum.1 + judger.capacity));
     let note = match state {

@@ -55,7 +55,7 @@ pub(super) fn section(
             }
             @if explanation.input_lacks_line_end() { p.quiet { (context.label(L::InputLacksLineEnd)) } }
             @if !errors.text.is_empty() {
-                (pane(context, L::ExcerptOfErrors, L::OnlyItsEnd, errors, &marked(&errors.text, " \t\n")))
+                (pane(context, L::ExcerptOfErrors, L::OnlyAPart, errors, &marked(&errors.text, " \t\n")))
             }
         }
     }

@@ -24,8 +24,8 @@ use maud::{Markup, html};
 use serde_json::Value;
 
 use self::cases::{mebibytes, milliseconds};
-use super::rejudge_form;
 use super::submission_parts::{list_of, name_and_id};
+use super::{overview, rejudge_form};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
@@ -53,6 +53,8 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
     let judging = judgings.iter().find(|judging| Some(judging.generation) == summary.verdict_generation);
     let version = judging.and_then(|judging| judging.problem_version_id);
     let may_act = context.may_operate() && !journey.is_shadow;
+    let is_waiting = summary.state.is_any_of(&[State::Pending, State::Judging]);
+    let outages = if is_waiting { overview::outages(context).await } else { Markup::default() };
     let body = html! {
         div.lead {
             div {
@@ -70,6 +72,12 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
                     (copyable(context, &summary.id.to_string()))
                 }
                 @if journey.is_shadow { p { span.badge.warn { (context.label(L::OnlyCompares)) } " " (context.label(L::IsShadow)) } }
+                @if let Some(number) = answer.newer_problem_version.filter(|_| summary.verdict.is_some()) {
+                    p #changed {
+                        span.badge.warn { (context.label(L::ResultOutdated)) } " "
+                        (context.named(L::ProblemChangedSinceVerdict, &number.to_string()))
+                    }
+                }
                 @if !outline.has_request { p.quiet { (context.label(L::HasNoRequest)) } }
             }
             @if may_act { (buttons(context, &answer, &name, outline.has_request)) }
@@ -80,6 +88,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
             section.sheet.where data-key="status" {
                 h2 { (context.label(L::WhereIsIt)) " " (badge(context, place(&answer))) }
                 (current_status(context, &answer))
+                (outages)
             }
         }
         (explanations::checker_failure(context, answer.checker_failure.as_ref()))
@@ -135,11 +144,14 @@ fn buttons(context: &PageContext, answer: &SubmissionAnswer, name: &str, has_req
             @if has_request && state == "judged" { (rejudge_form::batch_form(context, false, &compare)) }
             @if has_request { (button("rejudge", [L::RejudgeAtOnce, L::RejudgeOne, L::RejudgeOneAsks], "plain with-reason")) }
             @match state {
-                "cancelled" => {},
-                "judged" if answer.summary.excluded_at.is_some() => (button("include", [L::Include, L::IncludeOne, L::IncludeAsks], "plain")),
-                "judged" => (button("exclude", [L::Exclude, L::ExcludeOne, L::ExcludeAsks], "danger with-reason")),
+                "cancelled" | "judged" => {},
                 _ if answer.summary.verdict.is_some() => (button("cancel", [L::CancelIt, L::CancelRejudge, L::CancelRejudgeAsks], "danger")),
                 _ => (button("cancel", [L::CancelIt, L::CancelOne, L::CancelAsks], "danger")),
+            }
+            @if answer.summary.excluded_at.is_some() && !answer.summary.disqualified {
+                (button("include", [L::Include, L::IncludeOne, L::IncludeAsks], "plain"))
+            } @else {
+                (button("exclude", [L::Exclude, L::ExcludeOne, L::ExcludeAsks], "danger with-reason"))
             }
         }
     }
@@ -210,7 +222,7 @@ fn facts(
         (L::Problem, "problem_id", Some(&summary.problem_id), &summary.problem_name),
         (L::Contest, "contest_id", summary.scope.contest.as_ref(), &summary.contest_name),
         (L::Course, "course_id", summary.scope.course.as_ref(), &None),
-        (L::ProgramLanguage, "language", outline.language.as_ref(), &None),
+        (L::ProgramLanguage, "language", summary.language.as_ref(), &None),
         (L::Lane, "lane", Some(&summary.lane), &None),
     ];
     let to = |page| context.to(&format!("submissions/{}/{page}", summary.id));
@@ -231,7 +243,10 @@ fn facts(
                 div { dt { (context.label(L::JudgedInSandbox)) } dd { (verbatim(sandbox)) } }
             }
             @if let Some(at) = summary.excluded_at {
-                div { dt { (context.label(L::Excluded)) } dd { (time(context, at)) " " (verbatim(summary.exclusion_reason.as_deref().unwrap_or_default())) } }
+                div { dt { (context.label(L::Excluded)) } dd {
+                    (time(context, at)) " " (verbatim(summary.exclusion_reason.as_deref().unwrap_or_default()))
+                    @if summary.disqualified { a href=(context.to("disqualifications")) { (context.label(L::UserIsDisqualified)) } }
+                } }
             }
             @if context.may_operate() && outline.has_request {
                 div { dt { (context.label(L::Texts)) } dd.facts {

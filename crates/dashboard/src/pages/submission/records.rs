@@ -32,7 +32,7 @@ fn attempts(context: &PageContext, attempts: &[AttemptRow]) -> Markup {
         html! { tr data-key=(attempt.judge_id) {
             td { (copyable(context, &attempt_name(attempt.judge_id))) @if attempt.is_rescue { " " span.badge { (context.label(L::Rescue)) } } }
             td { (attempt.generation) }
-            td { (badge(context, state_of(attempt))) @if attempt.purpose != "live" { " " code { (attempt.purpose) } } }
+            td { (badge(context, state_of(attempt))) }
             td { (attempt.http_status.map_or_else(|| "–".to_owned(), |status| status.to_string())) }
             td.short { (milliseconds(attempt.answer_ms.map(i64::from))) } td { (verbatim(attempt.host.as_deref().unwrap_or("–"))) }
             td { (time(context, attempt.started_at)) } td { (time(context, attempt.deadline_at)) }

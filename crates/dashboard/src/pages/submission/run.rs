@@ -2,6 +2,8 @@
 
 use judge_relay_api::Permission;
 use judge_relay_api::error::ApiError;
+use judge_relay_api::report::ReportedCase;
+use judge_relay_operations::events::payloads::Details;
 use judge_relay_operations::problems::runs::{self, Run};
 use maud::{Markup, html};
 
@@ -23,6 +25,7 @@ pub(in crate::pages) async fn page(context: &PageContext, id: &str) -> Result<Pa
 }
 
 fn result(context: &PageContext, Run { failure, checker_failure, details, .. }: &Run) -> Markup {
+    let cases = shown_cases(details);
     html! {
         div #ended-run {
             @if let Some(failure) = failure {
@@ -33,8 +36,22 @@ fn result(context: &PageContext, Run { failure, checker_failure, details, .. }: 
             }
             (explanations::checker_failure(context, checker_failure.as_ref()))
             (compiler_message(context, details.compile_message.as_deref()))
-            @for one in &details.explanations { (explanations::section(context, one, &details.cases, None)) }
-            @if !details.cases.is_empty() { (cases::section(context, &details.cases, None)) }
+            @for one in &details.explanations { (explanations::section(context, one, &cases, None)) }
+            @if !cases.is_empty() { (cases::section(context, &cases, None)) }
         }
     }
+}
+
+/// The API calls a case accepted if there was nothing to compare its output with. On a page, that would look like a
+/// correct answer.
+fn shown_cases(details: &Details) -> Vec<ReportedCase> {
+    let mut cases = details.cases.clone();
+    for (number, case) in (1..).zip(&mut cases) {
+        let explanation = details.explanations.iter().find(|one| one.case == number);
+        let is_unchecked = explanation.is_some_and(|one| one.output.is_some() && one.expected.is_none());
+        if is_unchecked && case.verdict == "accepted" {
+            case.verdict = "finished";
+        }
+    }
+    cases
 }

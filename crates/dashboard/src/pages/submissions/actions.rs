@@ -5,11 +5,11 @@ use judge_relay_protocol::submission::State;
 use judge_relay_store::reports::journey::SubmissionRow;
 use judge_relay_store::reports::selection::Selection;
 use maud::{Markup, html};
-use serde_json::Value;
 
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::pages::rejudge_form;
+use crate::parts::hidden_fields;
 
 /// The commands. Those for selected rows appear once a row is selected. `is_whole`: the list has no other page.
 pub(super) fn bulk(
@@ -53,10 +53,10 @@ fn commands(context: &PageContext, lanes: &[String], given: Given<'_>, rows: Opt
             @if !matches!(state, "judged" | "cancelled" | "excluded") && has(|row| !row.state.is_any_of(&[State::Judged, State::Cancelled])) {
                 (one("cancel", [L::CancelChosen, L::CancelMatching, L::CancelMany, L::CancelManyAsks], "danger"))
             }
-            @if matches!(state, "" | "judged") && has(|row| row.state == State::Judged && row.excluded_at.is_none()) {
+            @if has(|row| row.excluded_at.is_none() || row.is_disqualified) {
                 (one("exclude", [L::ExcludeChosen, L::ExcludeMatching, L::ExcludeMany, L::ExcludeAsks], "danger with-reason"))
             }
-            @if matches!(state, "" | "excluded") && has(|row| row.excluded_at.is_some()) {
+            @if matches!(state, "" | "excluded") && has(|row| row.excluded_at.is_some() && !row.is_disqualified) {
                 (one("include", [L::IncludeChosen, L::IncludeMatching, L::IncludeMany, L::IncludeAsks], "plain"))
             }
         }
@@ -69,18 +69,6 @@ type Given<'a> = Option<&'a Selection>;
 /// The conditions that the list was read with. They are sent whole, so a command affects no more than the list shows.
 fn sent(given: Given<'_>) -> Markup {
     hidden_fields("selection", &given.map(as_body).unwrap_or_default())
-}
-
-/// The fields from which the script builds `value` at this path of a request's body.
-fn hidden_fields(path: &str, value: &Value) -> Markup {
-    match value {
-        Value::Null => html! {},
-        Value::Object(fields) => html! {
-            @for (name, field) in fields { (hidden_fields(&format!("{path}.{name}"), field)) }
-        },
-        Value::String(text) => html! { input type="hidden" name=(path) value=(text) data-kind="verbatim"; },
-        other => html! { input type="hidden" name=(path) value=(other) data-kind="json"; },
-    }
 }
 
 fn command(context: &PageContext, verb: &str, given: Given<'_>, [label, confirm, asks]: [L; 3], looks: &str) -> Markup {

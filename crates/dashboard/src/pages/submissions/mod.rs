@@ -10,7 +10,7 @@ use chrono::TimeDelta;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::listing::{Listing, SubmissionsQuery, patience};
 use judge_relay_api::paging::cursor_of;
-use judge_relay_api::query::{Parameters, Query};
+use judge_relay_api::query::Parameters;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::reports::journey::SubmissionRow;
 use judge_relay_store::reports::programs::{self, Outline};
@@ -34,7 +34,7 @@ const NEW_FOR: TimeDelta = TimeDelta::hours(1);
 const SLOW_AFTER: TimeDelta = TimeDelta::minutes(2);
 
 fn requested(context: &PageContext, lanes: &[String]) -> Result<Listing, ApiError> {
-    let query = Query::parse(&context.query_text).without(NEWER_THAN);
+    let query = context.query.clone().without(NEWER_THAN);
     let mut query = SubmissionsQuery::read(&query, lanes)?;
     // Here `q` is the wide search, which the API calls `search`.
     query.search = query.q.take().or(query.search);
@@ -96,8 +96,6 @@ pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
         return Err(ApiError::NotNow(INDEXING.into()));
     }
     let page = api.store(search.page(&list.selection, list.before, list.limit, patience(api))).await?;
-    let ids: Vec<Uuid> = page.rows.iter().map(|row| row.id).collect();
-    let outlines = api.store(programs::outlines(&api.pool, &ids)).await?;
     let columns = "id external_id user_id user_name problem_id problem_name contest_id contest_name course_id language lane state \
                    verdict time_max_ms memory_max_bytes created_at judged_at excluded_at score max_score groups";
     let cells = |row: SubmissionRow| {
@@ -112,7 +110,7 @@ pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
             maybe(row.contest_id),
             maybe(row.contest_name),
             maybe(row.course_id),
-            maybe(outlines.get(&row.id).and_then(|outline| outline.language.as_ref())),
+            maybe(row.language),
             row.lane,
             row.state.to_string(),
             maybe(row.verdict),
@@ -160,7 +158,7 @@ fn line(context: &PageContext, row: &SubmissionRow, outline: &Outline) -> Markup
             }
             td {
                 (external_link(context, row.id, row.external_id.as_deref()))
-                @if let Some(language) = &outline.language { small.below { span.clip { (verbatim(language)) } } }
+                @if let Some(language) = &row.language { small.below { span.clip { (verbatim(language)) } } }
             }
             td {
                 (name_link(context, "user_id", &row.user_id, row.user_name.as_deref()))

@@ -1,7 +1,7 @@
 //! The form that runs or submits a program. `runs.js` is the script of its file chooser and its button Run.
 
 use judge_relay_api::error::ApiError;
-use judge_relay_judging::languages::BuiltInLanguage;
+use judge_relay_judging::languages::{BUILT_IN_LANGUAGES, BuiltInLanguage};
 use judge_relay_operations::delivery::languages::{self, Language};
 use judge_relay_store::reports::names::NameKind;
 use maud::{Markup, html};
@@ -9,6 +9,7 @@ use maud::{Markup, html};
 use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
+use crate::pages::encoding_choice;
 use crate::parts::on_demand;
 
 pub(super) async fn section(context: &PageContext, lanes: &[String]) -> Result<Markup, ApiError> {
@@ -47,6 +48,10 @@ fn short_form(context: &PageContext, fields: &Markup, languages: &[Language]) ->
                     span { (context.label(L::SourceFile)) }
                     input type="file" data-source-file data-not-decoded=(context.label(L::SourceNotDecoded));
                 }
+                div hidden { label {
+                    span { (context.label(L::Encoding)) }
+                    select data-source-encoding { (encoding_choice::options(context)) }
+                } }
             }
             label {
                 span { (context.label(L::SourceCode)) }
@@ -63,8 +68,14 @@ fn short_form(context: &PageContext, fields: &Markup, languages: &[Language]) ->
     }
 }
 
-/// heng-controller does not name its languages, so there the name is typed.
+/// heng-controller doesn't name its languages, so there the name is typed.
+///
+/// A file selects the first option with its extension. In the order of the built-in languages, that's the language that
+/// a grading would choose.
 fn language_field(languages: &[Language]) -> Markup {
+    let mut languages = Vec::from_iter(languages);
+    let place = |name: &str| BUILT_IN_LANGUAGES.iter().position(|known| known.name == name);
+    languages.sort_by_key(|language| place(&language.name).unwrap_or(usize::MAX));
     html! {
         @if languages.is_empty() {
             input name="language" required maxlength="64" autocomplete="off";
@@ -107,5 +118,23 @@ fn common_fields(context: &PageContext, lanes: &[String]) -> Markup {
                 @for lane in lanes { option value=(lane) { (lane) } }
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_python_file_finds_cpython_before_pypy() {
+        let language = |name: &str| Language {
+            name: name.to_owned(),
+            aliases: Vec::new(),
+            time_factor: 1.0,
+            versions: Vec::new(),
+        };
+        let list = language_field(&["awk", "pypy", "python"].map(language)).into_string();
+        let places = [">python<", ">pypy<", ">awk<"].map(|option| list.find(option).unwrap());
+        assert!(places.is_sorted(), "{list}");
     }
 }

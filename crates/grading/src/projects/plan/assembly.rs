@@ -8,7 +8,6 @@ use judge_relay_judging::problem::further_files::{check_path, check_source_path}
 use judge_relay_judging::problem::included::FILES_MAX;
 
 use super::Read;
-use crate::download::file_types;
 use crate::download::paths::{common_folder, file_name, folder};
 use crate::download::zips::{FOLDER_MARKER, ReadError};
 use crate::projects::doubts::Unfit;
@@ -42,7 +41,7 @@ pub(super) fn assemble(
     let mut further_files = BTreeMap::new();
     let mut used: Vec<PathBuf> = Vec::new();
     let mut unfit = BTreeMap::new();
-    let mut bytes = file_types::text(read(&source.path)?).len();
+    let mut bytes = read(&source.path)?.len();
     for index in all.filter(|file| *file != start) {
         let file = &files[*index];
         let path = &file.name[root.len()..];
@@ -50,7 +49,7 @@ pub(super) fn assemble(
             return Ok(Assembly { result: Try::default(), unfit });
         }
         let text = if program.sources.contains(index) {
-            Ok(file_types::text(read(&file.path)?))
+            Ok(read(&file.path)?)
         } else if further_files.contains_key(path) {
             continue;
         } else if further_files.len() + 1 >= FILES_MAX {
@@ -86,8 +85,8 @@ pub(super) fn assemble(
     Ok(Assembly { result, unfit })
 }
 
-fn fitting_text(content: Result<Vec<u8>, ReadError>, free_bytes: usize) -> Result<String, Unfit> {
-    match content.map(file_types::text) {
+fn fitting_text(content: Result<String, ReadError>, free_bytes: usize) -> Result<String, Unfit> {
+    match content {
         Err(_) => Err(Unfit::Unreadable),
         Ok(text) if text.contains('\0') => Err(Unfit::NoText),
         Ok(text) if text.len() > free_bytes => Err(Unfit::OverLimit),

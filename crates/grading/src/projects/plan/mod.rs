@@ -17,7 +17,7 @@ use crate::download::zips::{FILE_BYTES_MAX, ReadError};
 use crate::hand_ins::skip::Skip;
 
 /// Reads a file of the hand-in.
-pub type Read<'a> = &'a mut dyn FnMut(&Path) -> Result<Vec<u8>, ReadError>;
+pub type Read<'a> = &'a mut dyn FnMut(&Path) -> Result<String, ReadError>;
 
 /// Only a pattern or a platform says that each program of a user is meant for this problem.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -47,7 +47,7 @@ impl Plan {
     ) -> Result<Plan, TooComplex> {
         let read = &mut |path: &Path| {
             let content = read(path);
-            budget.spend(content.as_ref().map_or(FILE_BYTES_MAX, Vec::len) >> 10);
+            budget.spend(content.as_ref().map_or(FILE_BYTES_MAX, String::len) >> 10);
             content
         };
         let uses = Uses::of(files, budget);

@@ -228,7 +228,8 @@ fn an_exceeded_limit_counts_like_a_crash() {
         [("time_limit_exceeded", true), ("output_limit_exceeded", true), ("wrong_answer", false)]
     {
         let project = judged(&[("a.py", "f('b.dat')"), ("b.dat", "\0")], |_| verdict);
-        let doubts = doubts::find(&project, &project.best().unwrap(), &Inventory::default(), &mut |_| Ok(Vec::new()));
+        let doubts =
+            doubts::find(&project, &project.best().unwrap(), &Inventory::default(), &mut |_| Ok(String::new()));
         assert_eq!(doubts[0].withholds_grade, is_withheld, "{verdict}");
     }
 }

@@ -190,8 +190,9 @@ impl JobScheduler {
 
     fn finish(&mut self, number: JobNumber, finish: Finish, ctx: &mut Context<Self>) {
         let Some(job) = self.remove(number) else { return };
+        let finish = Finish { time_limit_ms: job.spec.program.limits.cpu_ms, ..finish };
         let kind = format!("{:?}", deciding_kind(&finish));
-        Counter::Jobs.count(&kind);
+        Counter::Jobs.add_with(&[&kind, &job.user.recipe.language.name], 1.0);
         let ids = &job.log_ids;
         if let Some(case) = finish.result.cases.first().filter(|case| case.kind == Kind::SystemError) {
             log::warn!(

@@ -102,9 +102,6 @@ impl SandboxState {
         }
         match result {
             Ok(passed) => {
-                if passed.is_preferred_toolchain {
-                    self.runner.use_preferred_toolchain(language);
-                }
                 self.runner.note_passed_test(&language.name, &passed);
                 self.have_worked.insert(language.name.clone());
                 self.tests.insert(language.name.clone(), SelfTest::Passed(passed));

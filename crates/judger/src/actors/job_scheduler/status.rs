@@ -119,6 +119,7 @@ impl JobScheduler {
             name: language.name.clone(),
             aliases: language.aliases.clone(),
             extensions: language.extensions.clone(),
+            time_percent: Some(language.time_percent).filter(|percent| *percent != 100),
             versions: versions.into_iter().filter(|version| !version.is_empty()).cloned().collect(),
             is_unused: language.is_optional && !self.sandboxes.values().any(|state| state.has_worked(&language.name)),
         }

@@ -160,7 +160,7 @@ fn check_for(symptom: Symptom, conditions: Conditions) -> Check {
         Symptom::Killed { memory } if conditions.is_alone => Check::Memory(memory),
         // Beside neighbours, a further program would only get them killed too.
         Symptom::Killed { .. } => Check::Room,
-        Symptom::DialogueCpuLimit | Symptom::MemoryShare | Symptom::EarlyExit => Check::Room,
+        Symptom::DialogueCpuLimit | Symptom::MemoryShare | Symptom::EarlyExit | Symptom::SourceError => Check::Room,
         Symptom::Error | Symptom::ShellCode | Symptom::MemoryLimit | Symptom::CutOutput => Check::Languages,
     }
 }
@@ -170,7 +170,7 @@ fn repetition(run: &Run, symptom: Symptom, check: PassedCheck, repeated: &[Run])
     let alike: Vec<&Run> = repeated.iter().filter(|earlier| run.confirms(earlier)).collect();
     let same = run.conditions;
     match symptom {
-        Symptom::Error | Symptom::EarlyExit => None,
+        Symptom::Error | Symptom::SourceError | Symptom::EarlyExit => None,
         Symptom::ShellCode | Symptom::CutOutput => {
             let is_allowed = run.evidence.is_impaired || has_second_chance(repeated);
             (alike.is_empty() && is_allowed).then_some(same)
@@ -224,6 +224,7 @@ impl Run {
             }
             Some(
                 Symptom::Error
+                | Symptom::SourceError
                 | Symptom::ShellCode
                 | Symptom::MemoryLimit
                 | Symptom::MemoryShare

@@ -11,6 +11,8 @@ const BLOCK_BYTES: u64 = 1024;
 pub enum Symptom {
     /// A compile error, a crash or a checker's error code: the compiler or interpreter may be broken.
     Error,
+    /// A compile error that a broken compiler can't explain. A full store may still have cut the source.
+    SourceError,
     /// The host may have stalled, or be overloaded. Or the program waited for a busy interactor with this CPU limit.
     WallLimit { interactor_time: Duration },
     /// The program was killed while it used this much, below its limit. The host may be short of memory.
@@ -55,7 +57,7 @@ impl Symptom {
 
     /// Whether the fault may be over by the time that the sandbox is checked.
     pub fn is_transient(self) -> bool {
-        self != Symptom::Error
+        !matches!(self, Symptom::Error | Symptom::SourceError)
     }
 
     /// Of two symptoms, the one that needs more to be confirmed.
@@ -70,7 +72,7 @@ impl Symptom {
     /// What follows "a program" in a sentence.
     pub fn description(self) -> &'static str {
         match self {
-            Symptom::Error => "failed",
+            Symptom::Error | Symptom::SourceError => "failed",
             Symptom::WallLimit { .. } => "reached its wall limit",
             Symptom::Killed { .. } => "was killed below its memory limit",
             Symptom::ShellCode => "exited with code 126 or 137",

@@ -95,6 +95,7 @@ fn symptoms_of_ends() {
 fn evidence_comes_first() {
     for (symptom, is_alone, check) in [
         (Error, false, Check::Languages),
+        (Symptom::SourceError, false, Check::Room),
         (ShellCode, false, Check::Languages),
         (CutOutput, false, Check::Languages),
         (MemoryLimit, false, Check::Languages),
@@ -115,6 +116,7 @@ fn evidence_comes_first() {
 fn the_second_failure_counts() {
     for (symptom, expected) in [
         (Error, "count count"),
+        (Symptom::SourceError, "count count"),
         (ShellCode, "repeat count"),
         (CutOutput, "repeat count"),
         (MemoryLimit, "repeat count"),

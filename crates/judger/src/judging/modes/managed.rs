@@ -59,6 +59,15 @@ impl Ended {
         self.manager.end == End::WallLimit && self.manager.cpu < self.manager.wall / 2
     }
 
+    /// SIGPIPE only shows that a process had left. The manager's script reports a signal as 128 plus its number.
+    fn was_manager_killed(&self) -> bool {
+        match self.manager.end {
+            End::Signalled(signal) => signal != libc::SIGPIPE,
+            End::Exited(code) => (1..=libc::SIGRTMAX()).contains(&(code - 128)) && code - 128 != libc::SIGPIPE,
+            End::OutputLimit | End::CpuLimit | End::WallLimit | End::MemoryLimit => false,
+        }
+    }
+
     /// The processes whose time and failure count. A process may crash once its input has ended, so that counts only
     /// against points.
     fn counted(&self) -> impl Iterator<Item = usize> {
@@ -184,7 +193,8 @@ impl Managed<'_> {
     /// manager with a bug fails before then or not at all. One that needs a reply sits idle, and then gives no points.
     /// Returns `None` if there's no such doubt.
     async fn rerun_with_hidden_ends(&self, first: &Ended) -> Result<Option<Ended>, SandboxError> {
-        if !rulings::is_judge_failure(first.ruling.kind) || first.events.ended.is_empty() || first.has_manager_hung() {
+        let is_own_fault = first.has_manager_hung() || first.was_manager_killed();
+        if !rulings::is_judge_failure(first.ruling.kind) || first.events.ended.is_empty() || is_own_fault {
             return Ok(None);
         }
         // A manager that spins at the end of an output would otherwise use up its long time limit again.

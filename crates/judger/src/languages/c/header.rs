@@ -1,4 +1,6 @@
 //! Decides whether g++ may take a precompiled `bits/stdc++.h`, and makes the commands that build and use it.
+//!
+//! The header accounts for most of a contest program's compile time.
 
 use std::sync::LazyLock;
 

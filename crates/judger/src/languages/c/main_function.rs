@@ -2,16 +2,15 @@
 
 use judge_relay_judging::tokenizer::{self, Token};
 
+use crate::languages::Hint;
 use crate::languages::adaptation::{Adaptation, Sources};
-
-const MAIN_RENAMED: &str = "Note: the problem has its own main function, so yours was renamed to unused_main.\n";
 
 pub fn lacks_int(tokens: &[&str]) -> bool {
     tokens.windows(3).any(|window| matches!(window, ["void" | "char" | "float" | "double", "main", "("]))
 }
 
 pub fn without_main(sources: &Sources<'_>) -> Option<Adaptation> {
-    sources.adapted(renamed, MAIN_RENAMED)
+    sources.adapted(renamed, vec![Hint::MainRenamed])
 }
 
 /// A flag of the linker would allow every duplicate symbol, and would not help a driver that includes the source.

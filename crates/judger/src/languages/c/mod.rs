@@ -68,7 +68,7 @@ impl Specifics for CAndCpp {
     fn retries(&self, request: &Request<'_>, general: Vec<Retry>) -> Result<Vec<Retry>, String> {
         let mut retries = Vec::from_iter(general.first().cloned());
         // This comes before the permissive command, which would take `auto x = 0.5` for an int.
-        retries.extend(request.compile_with(STANDARD_OPTION, C17, C23)?.map(|newer| Retry::new(newer, "")));
+        retries.extend(request.compile_with(STANDARD_OPTION, C17, C23)?.map(Retry::new));
         // The first standard is tried again before the older one, which would leave `strdup` and its like undeclared.
         retries.extend(general.into_iter().map(|retry| Retry { compile: permissive(retry.compile), ..retry }));
         // With the working folder first, an included source would get the submission's header for the system's.
@@ -139,7 +139,7 @@ fn names_own_header(request: &Request<'_>) -> bool {
 
 fn with_own_headers_first(retry: &Retry) -> Retry {
     let compile = retry.compile.iter().map(|argument| argument.replace(OWN_HEADERS_LAST, OWN_HEADERS_FIRST));
-    Retry::new(compile.collect(), &retry.note)
+    Retry { hints: retry.hints.clone(), ..Retry::new(compile.collect()) }
 }
 
 fn with_gets(retry: &Retry) -> Retry {

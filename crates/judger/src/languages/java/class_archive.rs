@@ -1,6 +1,6 @@
 //! Makes the commands that build and use an archive of javac's own classes, which saves it from loading them each time.
 //!
-//! The virtual machine ignores an archive that another JDK built.
+//! Loading them takes about a third of javac's time. The virtual machine ignores an archive that another JDK built.
 
 use super::libraries;
 

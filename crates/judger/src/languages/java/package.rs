@@ -5,10 +5,8 @@ use judge_relay_judging::job::File;
 use judge_relay_judging::problem::Included;
 use judge_relay_judging::tokenizer;
 
+use crate::languages::Hint;
 use crate::languages::adaptation::{Adaptation, Sources};
-use crate::languages::layout::left_out_note;
-
-const PACKAGE_IGNORED: &str = "Note: the problem does not use your package, so that line was ignored.\n";
 
 /// Moves the sources that share the start's package, unless the included sources are in that package or name one
 /// of their classes. A source is emptied if the problem has its class there, as with the `Main` of an IDE.
@@ -38,7 +36,7 @@ pub fn in_drivers_package(sources: &Sources<'_>, included: &Included<File>, incl
         outline if outline.public_class().is_some_and(is_taken) => Some(String::new()),
         _ => in_package(drivers_package, source),
     };
-    sources.adapted(change, &(left_out_note(&left_out) + PACKAGE_IGNORED))
+    sources.adapted(change, Hint::of_left_out(left_out).into_iter().chain([Hint::PackageIgnored]).collect())
 }
 
 /// Replaces the first statement of a Java source, which names its package.

@@ -39,16 +39,20 @@ fn has_failed(errors: Descriptor<'_>, end: End) -> bool {
 
 fn log_filter(errors: Descriptor<'_>, end: End) -> Option<String> {
     match (errors, end) {
-        (Descriptor::Log, End::Exited(_)) => Some(format!("head -c {LOG_PART_BYTES}; tail -c {LOG_PART_BYTES}")),
+        (Descriptor::Log, End::Exited(_)) => Some(both_ends(LOG_PART_BYTES)),
         _ => None,
     }
 }
 
 fn crash_filter(errors: Descriptor<'_>, end: End) -> Option<String> {
     match errors {
-        Descriptor::ErrorOutput(bytes) if end.is_crash() => Some(format!("tail -c {bytes}")),
+        Descriptor::ErrorOutput(bytes) if end.is_crash() => Some(both_ends(bytes / 2)),
         _ => None,
     }
+}
+
+fn both_ends(bytes_each: usize) -> String {
+    format!("head -c {bytes_each}; tail -c {bytes_each}")
 }
 
 /// The commands for the repeated run, or `None` if no command needs a filter.

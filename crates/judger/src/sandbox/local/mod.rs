@@ -95,6 +95,10 @@ impl Sandbox for LocalSandbox {
         self.protections.contains(&Protection::ReadOnlyInput)
     }
 
+    fn refuses_shared_folders(&self) -> bool {
+        self.isolation == Isolation::Landlock
+    }
+
     async fn put(&self, content: &Content) -> Result<File, SandboxError> {
         work_folder::restore(&self.folder)?;
         let file = self.new_file();

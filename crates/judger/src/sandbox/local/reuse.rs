@@ -1,6 +1,10 @@
 //! Keeps the sandboxes that a program has left as new, for its next cases. A new one costs more than a tiny case.
 //!
 //! The watcher decides whether its sandbox is as new: see `watcher/snapshot.h`.
+//!
+//! Compilers and the problem's own programs always get a new sandbox. So does every case if the problem has a manager,
+//! uses multiple passes, or needs named or included files at run time, or if the `system_call_filter` protection is
+//! missing.
 
 use std::cell::RefCell;
 

@@ -9,10 +9,9 @@ use super::children;
 use super::further_paths::{self, RefusedPath};
 
 const SYSTEM: [&str; 6] = ["/usr", "/bin", "/lib", "/lib64", "/etc/alternatives", "/etc/ld.so.cache"];
-/// What the distributions keep of Pascal, C#, PHP, Ruby, matplotlib and the fonts outside `/usr`.
-const CONFIGURATION: [&str; 9] = [
+/// What the distributions keep of Pascal, PHP, Ruby, matplotlib and the fonts outside `/usr`.
+const CONFIGURATION: [&str; 8] = [
     "/etc/fpc.cfg",
-    "/etc/mono",
     "/etc/php.ini",
     "/etc/php.d",
     "/etc/php/php.ini",

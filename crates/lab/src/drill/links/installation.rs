@@ -13,7 +13,7 @@ use uuid::Uuid;
 
 use super::proxy::{Proxy, Rule};
 use super::table::{Fault, Link};
-use crate::drill::cells::{self, program};
+use crate::drill::cells;
 use crate::drill::client::{Client, Submission};
 use crate::drill::environment::{DrillEnvironment, VARIABLES};
 use crate::drill::fault::Plan;
@@ -55,7 +55,7 @@ fn start_judger(name: &str, sandbox: SocketAddr, parameters: &DrillParameters<'_
         ("JUDGER_SANDBOX".to_owned(), format!("http://{sandbox}={SLOTS}")),
         ("JUDGER_ONLY_LANGUAGES".to_owned(), "python".to_owned()),
     ];
-    let program = program("DRILL_JUDGER")?.to_string_lossy().into_owned();
+    let program = std::env::current_exe()?.to_string_lossy().into_owned();
     PrivateJudger::start_command("sh".into(), &["-c", SURVIVE_FULL_DISK, &program], variables, Some(&logs))
 }
 
@@ -79,8 +79,7 @@ impl<'a> Installation<'a> {
             ("HENG_ADDRESSES".to_owned(), format!("{},{}", to_judger.address, standby.address())),
             ("BASE_URL".to_owned(), format!("http://{}", to_service.address)),
         ]);
-        let program = Some(program("DRILL_SERVICE")?);
-        let plan = Plan { variables, program, breaks: Some(Part::Judge), reads_status: true, ..Plan::default() };
+        let plan = Plan { variables, breaks: Some(Part::Judge), reads_status: true, ..Plan::default() };
         // The small replicas of a short drill do for this load, and let more cells run at once.
         let environment = DrillEnvironment::start(&plan, &DrillParameters { is_short: true, ..*parameters }).await?;
         to_service.switches.target.set(Some(environment.replicas.load_balancer.address()));
@@ -146,7 +145,7 @@ impl<'a> Installation<'a> {
         let folder = tempfile::tempdir()?;
         std::fs::write(folder.path().join("1.in"), input)?;
         std::fs::write(folder.path().join("1.out"), "1\n")?;
-        let mut upload = Command::new(program("DRILL_SERVICE")?);
+        let mut upload = Command::new(std::env::current_exe()?);
         upload.env_clear().env("DATABASE_URL", self.environment.database.url()).env("TMPDIR", std::env::temp_dir());
         upload.args(["problems", "upload", problem]).arg(folder.path()).args(["--time-limit-ms", "20000"]);
         let output = tokio::task::spawn_blocking(move || upload.output()).await??;

@@ -65,7 +65,7 @@ pub(super) const RULES: &[&str] = &[
     "select format('the last event of submission %s is %s although it is %s', s.id, last.event_type, s.state)
      from submissions s join lateral (
          select event_type, generation from outbox_events o
-         where o.aggregate_id = s.id and o.destination = 'events'
+         where o.aggregate_id = s.id and o.destination = 'events' and o.payload -> 'change' is null
          order by aggregate_sequence desc limit 1) last on true
      where (s.state, last.event_type) not in
            (('judged', 'SubmissionJudged'), ('parked', 'SubmissionParked'), ('cancelled', 'SubmissionCancelled'))

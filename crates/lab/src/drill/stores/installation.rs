@@ -9,7 +9,7 @@ use serde_json::json;
 use super::fault::Fault;
 use super::receiver::Receiver;
 use crate::drill::catalogue::{Size, calm};
-use crate::drill::cells::{self, program};
+use crate::drill::cells;
 use crate::drill::client::{self, Client, Submission};
 use crate::drill::environment::{DrillEnvironment, ROLE};
 use crate::drill::fault::Plan;
@@ -44,7 +44,6 @@ impl<'a> Installation<'a> {
                 ("JUDGE_RELAY_WEBHOOK_ALLOW".to_owned(), "127.0.0.1".to_owned()),
                 ("JUDGE_RELAY_DATABASE_CONNECTIONS".to_owned(), CONNECTIONS_MAX.to_string()),
             ],
-            program: Some(program("DRILL_SERVICE")?),
             has_own_role: true,
             reads_status: true,
             ..Plan::default()

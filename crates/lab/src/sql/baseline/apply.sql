@@ -25,10 +25,10 @@ ended as (
 
 kept as (
     insert into results (
-        id, judge_id, submission_id, generation, disposition, body, body_hash, report, via, received_at
+        id, judge_id, submission_id, generation, disposition, body, report, via, received_at
     )
     select
-        gen_random_uuid(), judge_id, id, 1, 'applied', {finish}, sha256({finish}),
+        gen_random_uuid(), judge_id, id, 1, 'applied', {finish},
         convert_from({finish}, 'UTF8')::jsonb,
         'callback', clock_timestamp()
     from item

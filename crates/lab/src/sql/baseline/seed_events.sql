@@ -7,12 +7,11 @@ with item as (
 
 added as (
     insert into submissions (
-        id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state, verdict_generation, verdict,
+        id, tenant, idempotency_key, user_id, problem_id, lane, state, verdict_generation, verdict,
         counted_verdict, judged_at, last_sequence
     )
     select
         id, {tenant}, id::text,
-        sha256(convert_to(id::text, 'UTF8')),
         user_id, problem_id, 'default', 'judged', 1, 'accepted', 'accepted', clock_timestamp(), 2
     from item
 )

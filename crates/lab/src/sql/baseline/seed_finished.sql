@@ -12,11 +12,11 @@ with item as (
 
 added as (
     insert into submissions (
-        id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state, verdict_generation,
+        id, tenant, idempotency_key, user_id, problem_id, lane, state, verdict_generation,
         verdict_judge_id, verdict, counted_verdict, judged_at, last_sequence
     )
     select
-        id, {tenant}, 'over-' || n, sha256(''), 'user-' || n % 500, 'problem-' || n / 7 % 100, 'default', 'judged',
+        id, {tenant}, 'over-' || n, 'user-' || n % 500, 'problem-' || n / 7 % 100, 'default', 'judged',
         1, judge_id, 'accepted', 'accepted', clock_timestamp(), 2
     from item
 ),
@@ -40,8 +40,8 @@ inbox as (
 ),
 
 kept as (
-    insert into results (id, judge_id, submission_id, generation, disposition, body, body_hash, via, received_at)
-    select event_id, judge_id, id, 1, 'applied', '{{}}', sha256('{{}}'), 'callback', clock_timestamp()
+    insert into results (id, judge_id, submission_id, generation, disposition, body, via, received_at)
+    select event_id, judge_id, id, 1, 'applied', '{{}}', 'callback', clock_timestamp()
     from item
 )
 

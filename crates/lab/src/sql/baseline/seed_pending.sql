@@ -12,8 +12,8 @@ with item as (
 ),
 
 added as (
-    insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
-    select id, {tenant}, 'made-' || n, sha256(''), 'user-' || n % 500, 'problem-' || n / 7 % 100, 'default'
+    insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane)
+    select id, {tenant}, 'made-' || n, 'user-' || n % 500, 'problem-' || n / 7 % 100, 'default'
     from item
 ),
 

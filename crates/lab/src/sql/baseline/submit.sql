@@ -7,8 +7,8 @@ with item as (
 ),
 
 added as (
-    insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
-    select id, {tenant}, id::text, sha256(convert_to(id::text, 'UTF8')), user_id, problem_id, 'default'
+    insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane)
+    select id, {tenant}, id::text, user_id, problem_id, 'default'
     from item
 ),
 

@@ -20,6 +20,7 @@ use judge_relay_protocol::import::{ImportPolicy, OldSubmission, RowDecision};
 use judge_relay_store::audit::{self, Action, DONE};
 use judge_relay_store::cutover::imports;
 use judge_relay_store::delivery::counters;
+use judge_relay_store::problems::languages;
 use judge_relay_store::{Pool, StoreResult};
 use judge_relay_tabular as tabular;
 use judge_relay_tabular::{Reader, Row};
@@ -137,7 +138,9 @@ impl Import<'_> {
         uncounted: &mut Option<u64>,
     ) -> anyhow::Result<()> {
         let (mut duplicates, mut summed, mut analysed) = (Duplicates::default(), 0, 0);
-        let sources = SourceReader { options: &self.options.sources, offered: LanguageNames::read(self.pool).await? };
+        let site = languages::of_site(self.pool).await?;
+        let sources =
+            SourceReader { options: &self.options.sources, offered: LanguageNames::read(self.pool).await?, site };
         let mut problems = UploadedProblems::default();
         loop {
             // A plain import finds the rows of earlier batches in the database, and needs no memory for them.

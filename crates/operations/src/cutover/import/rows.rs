@@ -40,7 +40,7 @@ pub const COLUMNS: &[Column] = &[
     Column::optional("problem_name", &["problem_title"]),
     Column::optional("contest_name", &["contest_title"]),
     Column::optional("request", &[]),
-    // Releases up to 0.7.0 ignored these columns, and their files stay valid.
+    // An export may use these names for something else, so a bad value doesn't reject its row.
     Column::lenient("score", &["statistic_info.score", "得分", "分数"]),
     Column::lenient("max_score", &["full_score", "满分"]),
     Column::lenient("language", &["lang", "language_id", "语言"]),

@@ -5,6 +5,7 @@ use clap::{ArgAction, Args};
 use judge_relay_judging::job::SOURCE_BYTES_MAX;
 use judge_relay_judging::languages::{BuiltInLanguage, canonical_language};
 use judge_relay_judging::problem::stored::{LanguageOptions, StoredRequest};
+use judge_relay_judging::site_languages::SiteLanguages;
 use judge_relay_protocol::import::OldSubmission;
 use judge_relay_store::problems::Version;
 use judge_relay_tabular::Row;
@@ -44,6 +45,7 @@ fn language_mapping(text: &str) -> Result<LanguageMapping, &'static str> {
 pub(super) struct SourceReader<'a> {
     pub(super) options: &'a SourceOptions,
     pub(super) offered: LanguageNames,
+    pub(super) site: SiteLanguages,
 }
 
 impl SourceReader<'_> {
@@ -60,7 +62,7 @@ impl SourceReader<'_> {
         let source = source(row)?.to_owned();
         let language = self.language(row.get("language").ok_or(WarningKind::NoLanguage)?)?;
         let problem = problem.ok_or_else(|| WarningKind::ProblemNotUploaded.with(problem_id))?;
-        if !problem.definition.takes(&language) {
+        if !self.site.is_taken(&problem.definition, &language) {
             return Err(WarningKind::LanguageNotAllowed.with(&format!("{language} in {problem_id}")));
         }
         let options = LanguageOptions::new();

@@ -250,7 +250,6 @@ fn submission(mut fields: Fields<'_>, key: Option<String>, lanes: &[String]) -> 
             let mut new = NewSubmission {
                 id: SubmissionId(Uuid::now_v7()),
                 idempotency_key,
-                body_hash: [0; 32],
                 content_hash: [0; 32],
                 external_id,
                 user_id,
@@ -265,10 +264,7 @@ fn submission(mut fields: Fields<'_>, key: Option<String>, lanes: &[String]) -> 
                 options,
                 warnings,
             };
-            new.body_hash = new.hash_with(&new.request);
-            // Many JSON libraries write sorted fields.
-            let is_sorted = sorted == new.request;
-            new.content_hash = if is_sorted { new.body_hash } else { new.hash_with(&sorted) };
+            new.content_hash = new.hash_with(&sorted);
             Ok(new)
         }
         _ => Err(problems),
@@ -376,7 +372,7 @@ pub struct RequestSchema {}
 mod tests {
     use super::*;
 
-    fn body_hash(new: &NewSubmission) -> [u8; 32] {
+    fn hash(new: &NewSubmission) -> [u8; 32] {
         new.hash_with(&new.request)
     }
 
@@ -384,7 +380,6 @@ mod tests {
         NewSubmission {
             id: SubmissionId(Uuid::nil()),
             idempotency_key: "k".to_owned(),
-            body_hash: [0; 32],
             content_hash: [0; 32],
             external_id: None,
             user_id: "u".to_owned(),
@@ -415,14 +410,14 @@ mod tests {
             NewSubmission { problem_id: "pu".to_owned(), user_id: String::new(), ..base() },
             base(),
         ];
-        let hashes: std::collections::HashSet<[u8; 32]> = others.iter().map(body_hash).collect();
+        let hashes: std::collections::HashSet<[u8; 32]> = others.iter().map(hash).collect();
         assert_eq!(hashes.len(), others.len());
     }
 
     #[test]
     fn the_hash_does_not_depend_on_the_key_or_the_id() {
         let other = NewSubmission { id: SubmissionId(Uuid::max()), idempotency_key: "other".to_owned(), ..base() };
-        assert_eq!(body_hash(&base()), body_hash(&other));
+        assert_eq!(hash(&base()), hash(&other));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use judge_relay_grading::download::file_types::Extensions;
+use judge_relay_judging::languages::Extensions;
 use judge_relay_judging::problem::FurtherFiles;
 use judge_relay_store::delivery::controller;
 use judge_relay_store::reports::result_table::ResultFilter;

@@ -7,7 +7,7 @@ use judge_relay_store::delivery::transitions::Withdrawn;
 use judge_relay_store::operator::cancel;
 use judge_relay_store::operator::exclusions::{self, ExclusionChange};
 use judge_relay_store::operator::redrive::{self, Redriven, TOGETHER_MAX};
-use judge_relay_store::reports::selection::{self as store, Preview, Selection};
+use judge_relay_store::reports::selection::{self as store, Preview, Selection, narrowing};
 use uuid::Uuid;
 
 use crate::common::command::{Input, Validation};
@@ -55,7 +55,7 @@ pub enum Bulk<T> {
 pub async fn redrive(session: Session<'_>, input: Input<ChangeMany>) -> Outcome<Bulk<Redriven>> {
     let (Session { pool, tenant, by, .. }, lanes) = (session, lanes::names(session).await?);
     let page = input.validated(|command, validation| validate(command, Some("parked"), &lanes, validation))?;
-    apply(session, page, async |ids, target| {
+    apply(session, page, store::Accepted::All, async |ids, target| {
         redrive::redrive(pool, ids, &redrive::RedriveOrder { tenant, by, action: "submissions.redrive", target }).await
     })
     .await
@@ -64,11 +64,18 @@ pub async fn redrive(session: Session<'_>, input: Input<ChangeMany>) -> Outcome<
 /// Cancels the open submissions of a selection.
 pub async fn cancel(session: Session<'_>, input: Input<ChangeMany>) -> Outcome<Bulk<Withdrawn>> {
     let (Session { pool, tenant, by, .. }, lanes) = (session, lanes::names(session).await?);
-    let page = input.validated(|command, validation| validate(command, Some("open"), &lanes, validation))?;
-    apply(session, page, async |ids, target| cancel::cancel_many(pool, tenant, ids, by, target).await).await
+    let mut page = input.validated(|command, validation| validate(command, Some("open"), &lanes, validation))?;
+    if page.selection.ids.is_some() && !page.dry_run {
+        // A named submission that has finished is refused with a reason, instead of being passed over.
+        page.default_state = None;
+    }
+    apply(session, page, store::Accepted::All, async |ids, target| {
+        cancel::cancel_many(pool, tenant, ids, by, target).await
+    })
+    .await
 }
 
-/// Takes the judged submissions of a selection out of the counters, or counts them again.
+/// Takes the submissions of a selection out of the counters, or counts them again.
 pub async fn set_excluded(
     session: Session<'_>,
     change: ExclusionChange,
@@ -79,7 +86,7 @@ pub async fn set_excluded(
         validation.id("$.reason", reason.as_deref());
         (validate(ChangeMany { selection, dry_run, after }, change.default_state(), &lanes, validation), reason)
     })?;
-    apply(session, page, async |ids, target| {
+    apply(session, page, change.accepted(), async |ids, target| {
         let command = exclusions::ExclusionOrder { change, tenant, by, reason: reason.as_deref(), target };
         exclusions::change(pool, ids, &command).await
     })
@@ -88,39 +95,46 @@ pub async fn set_excluded(
 
 struct RequestedPage {
     selection: Selection,
+    /// For a selection without a state: the one that the command applies to.
+    default_state: Option<&'static str>,
     dry_run: bool,
     after: Option<Uuid>,
 }
 
-/// A selection without a state gets `default_state`, the one that the command applies to.
 fn validate(
     command: ChangeMany,
-    default_state: Option<&str>,
+    default_state: Option<&'static str>,
     lanes: &[String],
     validation: &mut Validation,
 ) -> RequestedPage {
-    let mut selection = selection::validate(command.selection, lanes, validation);
-    selection.state = selection.state.or_else(|| default_state.map(str::to_owned));
-    RequestedPage { selection, dry_run: command.dry_run.unwrap_or(false), after: command.after }
+    let selection = selection::validate(command.selection, lanes, validation);
+    RequestedPage { selection, default_state, dry_run: command.dry_run.unwrap_or(false), after: command.after }
 }
 
 /// `change` gets the submissions of the page, and their description for the audit log.
 async fn apply<T>(
     session: Session<'_>,
-    RequestedPage { selection, dry_run, after }: RequestedPage,
+    RequestedPage { mut selection, default_state, dry_run, after }: RequestedPage,
+    accepted: store::Accepted,
     change: impl AsyncFnOnce(&[SubmissionId], &str) -> StoreResult<Vec<Answered<T>>>,
 ) -> Outcome<Bulk<T>> {
+    let requested_state = selection.state.clone();
+    selection.state = selection.state.or_else(|| default_state.map(str::to_owned));
     selection::require_index(session, &selection).await?;
     if dry_run {
-        return Ok(Bulk::DryRun(session.store(store::preview(session.pool, session.tenant, &selection)).await?));
+        let narrowed = session.store(narrowing::to_matches(session.pool, session.tenant, &selection, accepted)).await?;
+        let mut preview = session.store(store::preview_of(session.pool, session.tenant, &narrowed, accepted)).await?;
+        preview.narrowed = Some(Box::new(Selection { state: requested_state, ..narrowed }));
+        return Ok(Bulk::DryRun(preview));
     }
     let limit = i64::try_from(TOGETHER_MAX).unwrap_or(i64::MAX);
     let page = session.store(store::page(session.pool, session.tenant, &selection, after, limit)).await?;
     let ids: Vec<SubmissionId> =
         page.rows.iter().filter(|row| selection.commands(&row.state)).map(|row| SubmissionId(row.id)).collect();
-    let target = match &selection.ids {
-        Some(ids) => format!("{} submissions", ids.len()),
-        None => serde_json::to_string(&selection).unwrap_or_default(),
+    let has_conditions = !Selection { ids: None, state: requested_state, ..selection.clone() }.is_everything();
+    let target = match selection.ids.take() {
+        Some(ids) if !has_conditions => format!("{} submissions", ids.len()),
+        _ => serde_json::to_string(&selection).unwrap_or_default(),
     };
     let answers = if ids.is_empty() { Vec::new() } else { session.store(change(&ids, &target)).await? };
     Ok(Bulk::Page { answers: ids.into_iter().zip(answers).collect(), next: page.next })

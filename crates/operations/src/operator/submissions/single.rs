@@ -32,7 +32,7 @@ pub async fn cancel(session: Session<'_>, id: SubmissionId, canceller: Canceller
     done(session.store(cancel::cancel_as(canceller, pool, tenant, id, by)).await?, "submission")
 }
 
-/// Takes a judged submission out of the counters, or counts it again.
+/// Takes a submission out of the counters, or counts it again.
 pub async fn set_excluded(
     session: Session<'_>,
     id: SubmissionId,

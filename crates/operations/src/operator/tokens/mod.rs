@@ -8,6 +8,7 @@ use chrono::{DateTime, Utc};
 pub use judge_relay_protocol::token::Role;
 use judge_relay_protocol::token::hash_of;
 use judge_relay_store::StoreError;
+use judge_relay_store::audit::{self, Action, Expected};
 pub use judge_relay_store::operator::tokens::WhichToken;
 use judge_relay_store::operator::tokens::{
     self as store, Manager, Settings, Token, TokenChange, TokenRefusal, TokenRow,
@@ -19,7 +20,7 @@ use crate::common::fields::Fields;
 use crate::{OperationError, Outcome, Session, command};
 
 /// Marks our tokens, so that a leaked one is recognised.
-const PREFIX: &str = "jr_";
+pub const PREFIX: &str = "jr_";
 
 /// The name of the environment's token in the audit; no stored token may have it.
 pub const ENVIRONMENT_ADMIN: &str = "environment-admin";
@@ -53,6 +54,11 @@ command! {
         /// When the token expires, or null if it never does.
         #[schema(value_type = Option<DateTime<Utc>>)]
         pub expires_at: Nullable<DateTime<Utc>>,
+        /// The values that you last read for any of the other fields. If one of them has changed since, the request is
+        /// rejected with a 409.
+        #[schema(value_type = Option<Object>, write_only)]
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub expected: Option<Expected>,
     }
 }
 
@@ -94,21 +100,27 @@ fn validate(new: NewToken, validation: &mut Validation) -> NewToken {
 /// Creates a token, and returns it with its secret. The first token of a tenant creates the tenant.
 pub async fn create(session: Session<'_>, authority: Authority, input: Input<NewToken>) -> Outcome<(Token, String)> {
     let NewToken { name, tenant, role, shared_controls, expires_at } = input.validated(validate)?;
-    if !authority.any_tenant && tenant != session.tenant {
-        return Err(OperationError::Forbidden("admin of that tenant, or the administrator's token of the environment"));
-    }
-    if shared_controls == Some(true) && !authority.shared_controls {
-        return Err(OperationError::NeedsSharedControls);
-    }
-    authority.manager(session).check_expiry(expires_at).map_err(refused)?;
     let (row, secret) = (TokenRow { name, tenant, role }, fresh_token());
     let settings = Settings { shared_controls, expires_at: Some(expires_at) };
-    let created = session.store(store::create(session.pool, session.by, &row, settings, &hash_of(&secret))).await;
-    match created {
-        // The only constraint that valid values can break.
-        Err(OperationError::Store(StoreError::Refused(_))) => Err(OperationError::TokenNameTaken(row.name)),
-        created => Ok((created?, secret)),
-    }
+    let (error, reason) = if !authority.any_tenant && row.tenant != session.tenant {
+        let roles = "admin of that tenant, or the administrator's token of the environment";
+        (OperationError::Forbidden(roles), "the token would belong to another tenant".to_owned())
+    } else if let Err(refusal) = authority.manager(session).check_new(settings) {
+        (refused(refusal.clone()), refusal.to_string())
+    } else {
+        match session.store(store::create(session.pool, session.by, &row, settings, &hash_of(&secret))).await {
+            // The only constraint that valid values can break.
+            Err(OperationError::Store(StoreError::Refused(_))) => {
+                (OperationError::TokenNameTaken(row.name.clone()), "a live token already has this name".to_owned())
+            }
+            created => return Ok((created?, secret)),
+        }
+    };
+    let tenant = if authority.any_tenant { row.tenant.as_str() } else { session.tenant };
+    let details = serde_json::json!({ "tenant": tenant, "role": role.as_str() });
+    let action = Action { actor: session.by, action: store::CREATE, target: &row.name, outcome: &reason, details };
+    session.store(audit::record_rejection(session.pool, &action)).await?;
+    Err(error)
 }
 
 /// Changes the settings of the live tokens of a name.
@@ -118,15 +130,17 @@ pub async fn set(
     name: &str,
     input: Input<TokenSettings>,
 ) -> Outcome<Token> {
-    let settings =
-        input.validated(|TokenSettings { shared_controls, expires_at: Nullable(expires_at) }, validation| {
-            validation.check("$.expires_at", expires_at.flatten().and_then(expiry_problem));
-            if shared_controls.is_none() && expires_at.is_none() {
-                validation.report("$", "must have at least one of shared_controls, expires_at");
-            }
-            Settings { shared_controls, expires_at }
-        })?;
-    change(session, authority, name, TokenChange::Set(settings)).await
+    let (settings, expected) = input.validated(|command, validation| {
+        let TokenSettings { shared_controls, expires_at: Nullable(expires_at), expected } = command;
+        validation.check("$.expires_at", expires_at.flatten().and_then(expiry_problem));
+        if shared_controls.is_none() && expires_at.is_none() {
+            validation.report("$", "must have at least one of shared_controls, expires_at");
+        }
+        let expected = expected.unwrap_or_default();
+        validation.expected(&expected, &["shared_controls", "expires_at"]);
+        (Settings { shared_controls, expires_at }, expected)
+    })?;
+    change(session, authority, name, TokenChange::Set(settings, &expected)).await
 }
 
 /// Creates a successor with the same name and settings, and returns it with its secret.
@@ -150,6 +164,7 @@ fn refused(refusal: TokenRefusal) -> OperationError {
         TokenRefusal::NeedsSharedControls => OperationError::NeedsSharedControls,
         TokenRefusal::OutlivesManager(own_expiry) => OperationError::OutlivesCaller(own_expiry),
         TokenRefusal::Conflict(why) => OperationError::NotNow(why.to_owned()),
+        TokenRefusal::Changed(changed) => OperationError::NotNow(changed.to_string()),
     }
 }
 

@@ -24,10 +24,17 @@ pub fn name_problem(name: &str) -> Option<&'static str> {
             || RESERVED_PREFIXES.iter().any(|reserved| shape.starts_with(&shape_of(reserved)))
         {
             Some("must not look like a name that the audit log uses: environment-admin, command line, judge-relay, drill")
+        } else if !fits_in_path(name) {
+            Some("must not be . or .., or end with :rotate, because the API couldn't address the token")
         } else {
             None
         }
     })
+}
+
+/// Whether a URL can name the token. Browsers resolve the dots, and the router takes the suffix for an action.
+pub fn fits_in_path(name: &str) -> bool {
+    !matches!(name, "." | "..") && !name.ends_with(":rotate")
 }
 
 fn is_invisible(character: char) -> bool {

@@ -22,7 +22,7 @@ pub struct Run {
     /// Once the run has finished, this is `accepted` or the verdict of the first case that wasn't accepted.
     #[schema(value_type = Option<String>, required, example = "accepted")]
     pub verdict: Option<OrUnknown<Verdict>>,
-    /// The compiler's output.
+    /// The compiler's output. Only operators can see the source lines of the problem's files in it.
     #[schema(required)]
     pub compile_message: Option<String>,
     /// Once the run has finished, this contains one case for each input.
@@ -80,7 +80,7 @@ pub struct RunCase {
     pub expected: Option<Excerpt>,
     /// The first 64 KiB of the output. Empty if the program ran with an interactor.
     pub output: Excerpt,
-    /// The last 64 KiB of the error output.
+    /// Up to 64 KiB of the error output. If it's longer, the line `[…]` replaces its middle.
     pub error_output: Excerpt,
     /// The exit code. Null if a signal or a limit stopped the program, or if it didn't compile.
     pub exit_code: Option<i32>,
@@ -116,7 +116,8 @@ pub struct RunFailure {
 impl Run {
     pub(super) fn of(id: Uuid, row: RunRow) -> Run {
         let state = RunState::of(&row.state);
-        let details = Details::of(&row.report.unwrap_or_default());
+        let mut details = Details::for_operators(&row.report.unwrap_or_default());
+        details.sandbox = None;
         Run {
             id,
             state,
@@ -133,8 +134,14 @@ impl Run {
 
 impl Redact for Run {
     fn redact(&mut self, clearance: Clearance) {
-        self.checker_failure.take_if(|_| clearance < Clearance::OwnTenant);
-        if let Some(failure) = self.failure.as_mut().filter(|_| clearance < Clearance::OwnTenant) {
+        if clearance >= Clearance::OwnTenant {
+            return;
+        }
+        self.details.remove_secrets();
+        self.compile_message.clone_from(&self.details.compile_message);
+        self.cases = cases_of(&self.details);
+        self.checker_failure = None;
+        if let Some(failure) = &mut self.failure {
             failure.detail = None;
         }
     }

@@ -5,9 +5,10 @@ mod body;
 
 use std::collections::BTreeSet;
 
-use judge_relay_judging::job::Feature;
 use judge_relay_judging::job::run::{CASES_MAX, OwnInput, RunProblem, StoredRun};
 use judge_relay_judging::problem::{Details, FurtherFiles, Limits};
+use judge_relay_judging::site_languages::SiteLanguages;
+use judge_relay_protocol::controller::judge::JudgeKind;
 use judge_relay_store::delivery::controller;
 use judge_relay_store::delivery::submissions::tenant_problem;
 use judge_relay_store::problems::{self, Version, runs};
@@ -34,8 +35,9 @@ pub async fn start(session: Session<'_>, input: Input<StartRun>, languages: &Lan
     })?;
     let further_files = command.further_files();
     require_support(session, further_files.as_ref()).await?;
-    let problem = problem_of(session, &command).await?;
-    let limits = limits_of(&command, problem.as_ref());
+    let site = session.store(problems::languages::of_site(session.pool)).await?;
+    let problem = problem_of(session, &command, &site).await?;
+    let limits = limits_of(&command, problem.as_ref(), &site);
     let keeps_bytes = command.keep_bytes.unwrap_or_else(|| problem.as_ref().is_some_and(has_kept_bytes));
     let inputs = match command.cases {
         Some(cases) => cases.into_iter().map(|case| case.into_stored(keeps_bytes)).collect(),
@@ -67,33 +69,33 @@ pub async fn cancel(session: Session<'_>, id: Uuid) -> Outcome<Run> {
 }
 
 async fn require_support(session: Session<'_>, further_files: Option<&FurtherFiles>) -> Outcome<()> {
-    let reason = match session.store(controller::features(session.pool)).await? {
+    let reason = match session.store(controller::judge(session.pool)).await? {
         None => "no replica has reached the judge yet; see `judge-relay status`",
-        Some(features) if further_files.is_some() && !features.has(Feature::FurtherFiles) => {
+        Some(JudgeKind::Judger) => return Ok(()),
+        Some(JudgeKind::Heng) if further_files.is_some() => {
             "heng-controller takes only one file; several need `judge-relay judger`"
         }
-        Some(features) if features.has(Feature::Jobs) => return Ok(()),
-        Some(_) => "heng-controller returns no output; runs need `judge-relay judger`",
+        Some(JudgeKind::Heng) => "heng-controller returns no output; runs need `judge-relay judger`",
     };
     Err(OperationError::NotNow(reason.to_owned()))
 }
 
-async fn problem_of(session: Session<'_>, command: &StartRun) -> Outcome<Option<RunProblem>> {
+async fn problem_of(session: Session<'_>, command: &StartRun, site: &SiteLanguages) -> Outcome<Option<RunProblem>> {
     let Some(problem_id) = &command.problem_id else { return Ok(None) };
     let current = async { problems::numbered(&mut *session.pool.get().await?, session.tenant, problem_id, None).await };
     let Version { id, definition, mut details, .. } =
         session.store(current).await?.ok_or_else(|| vec![no_problem("$")])?;
-    if !definition.takes(&command.language) {
+    if !site.is_taken(&definition, &command.language) {
         return Err(vec![other_language("$", &Vec::from_iter(definition.languages).join(", "))].into());
     }
-    if definition.included_for(&command.language).is_some() && !details.include_in_runs {
+    if site.included(&definition, &command.language).is_some() && !details.include_in_runs {
         let rule = "names a problem with included files, which a run could print; submit instead, or upload the \
                     problem with the option include_in_runs";
         return Err(vec![InvalidField::new("$.problem_id", rule)].into());
     }
     details.samples = chosen_cases(command, &details, definition.cases.len())?;
     if command.cases.is_none() && details.samples.is_empty() {
-        let rule = "must name a problem with samples; upload it with the option samples, or give your own input";
+        let rule = "has no samples to run; enter your own input, or upload the problem with the samples option";
         return Err(vec![InvalidField::new("$.problem_id", rule)].into());
     }
     let expects_output = command.cases.iter().flatten().any(|case| case.expected_output.is_some());
@@ -123,9 +125,9 @@ fn has_kept_bytes(problem: &RunProblem) -> bool {
     option.is_some_and(|value| value == true)
 }
 
-fn limits_of(command: &StartRun, problem: Option<&RunProblem>) -> Limits {
+fn limits_of(command: &StartRun, problem: Option<&RunProblem>, site: &SiteLanguages) -> Limits {
     let defaults = problem.map_or(DEFAULT_LIMITS, |RunProblem { definition, .. }| Limits {
-        time_ms: definition.time_ms(&command.language),
+        time_ms: site.time_ms(definition, &command.language),
         ..definition.limits
     });
     Limits {

@@ -45,7 +45,7 @@ pub async fn can_compile(session: Session<'_>) -> Outcome<bool> {
     let now = session.store(controller::read(session.pool)).await?.now;
     let report = session.store(controller::report(session.pool)).await?;
     let is_running = report.is_some_and(|report| report.is_fresh(now) && report.has_judger());
-    Ok(is_running && Support::read(session).await?.has_jobs())
+    Ok(is_running && Support::read(session).await?.is_judger())
 }
 
 pub async fn plan_compilation(session: Session<'_>, version: &Version, plan: &mut Plan) -> Outcome<()> {
@@ -154,7 +154,13 @@ pub fn has_compiled(version: &Version, plan: &Plan) -> bool {
     plan.in_stage(Stage::Compile).all(is_good)
 }
 
-/// It is no failure, because an empty output may be right.
+/// A checker that fails on an empty output would leave wrong programs without a verdict.
+pub fn fails_on_empty_output(plan: &Plan) -> bool {
+    let mut endings = plan.in_stage(Stage::EmptyOutput).filter_map(|entry| entry.ending.as_ref());
+    endings.any(|ending| ending.has_checker_failed && ending.trial.verdict.is_none())
+}
+
+/// Accepting an empty output is only worth a warning, because that output may be right.
 pub fn warning_of_empty_output(definition: &Definition, ending: &Ending) -> Option<String> {
     let Ending { trial, has_checker_failed, .. } = ending;
     let case = &trial.path;
@@ -171,9 +177,10 @@ pub fn warning_of_empty_output(definition: &Definition, ending: &Ending) -> Opti
              the order of its arguments: with the convention {convention}, it gets {arguments}"
         )),
         Some(Verdict::WrongAnswer | Verdict::PresentationError) => None,
-        _ if *has_checker_failed => {
-            Some(format!("the checker fails at an empty output, so such a program gets no verdict: {message}"))
-        }
+        _ if *has_checker_failed => Some(format!(
+            "the checker fails on an empty output, so a program that prints nothing gets no verdict. Make it reject \
+             output that it can't parse, for example by catching the exception: {message}"
+        )),
         _ => Some(format!("the checker was not tried with an empty output: {message}")),
     }
 }

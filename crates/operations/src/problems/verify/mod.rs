@@ -65,14 +65,14 @@ pub async fn start(session: Session<'_>, problem_id: &str, input: Input<StartVer
 }
 
 /// The solutions that [`start_for_grading`] would judge now.
-pub(crate) async fn needed_for_grading(session: Session<'_>, version: &Version) -> Outcome<Vec<WaitingSolution>> {
+pub async fn needed_for_grading(session: Session<'_>, version: &Version) -> Outcome<Vec<WaitingSolution>> {
     let mut plan = Plan::default();
     plan.add_solutions(session, version, &StartVerification::default(), Requester::Grading).await?;
     Ok(plan.entries.iter().map(WaitingSolution::of).collect())
 }
 
 /// Returns the verification's id. A site without the usual lane verifies in the one for submissions.
-pub(crate) async fn start_for_grading(session: Session<'_>, version: &Version) -> Outcome<Uuid> {
+pub async fn start_for_grading(session: Session<'_>, version: &Version) -> Outcome<Uuid> {
     let has_usual_lane = lanes::names(session).await?.iter().any(|name| name == DEFAULT_LANE);
     let lane = if has_usual_lane { DEFAULT_LANE } else { "default" };
     let command = StartVerification::default();

@@ -6,11 +6,12 @@ use judge_relay_judging::job::SOURCE_BYTES_MAX;
 use judge_relay_judging::languages::BuiltInLanguage;
 use judge_relay_judging::problem::stored::{LanguageOptions, StoredRequest};
 use judge_relay_judging::problem::{Label, SkippedSolution, TimeRule};
+use judge_relay_judging::site_languages::SiteLanguages;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::heng::request::of_problem::source_room;
 use judge_relay_store::delivery::controller;
-use judge_relay_store::problems::Version;
 use judge_relay_store::problems::verifications::VerificationRow;
+use judge_relay_store::problems::{Version, languages};
 use serde::{Deserialize, Serialize};
 
 use super::trials::Ending;
@@ -26,6 +27,9 @@ pub struct Plan {
     pub lane: String,
     /// By this rule, a time limit is derived.
     pub time_rule: Option<TimeRule>,
+    /// The names and time factors of the languages when the verification began.
+    #[serde(default)]
+    pub site: SiteLanguages,
     /// In the order of their stages.
     pub entries: Vec<Entry>,
     pub skipped: Vec<SkippedSolution>,
@@ -33,9 +37,6 @@ pub struct Plan {
     /// For each stage that has begun, the id of the version with its rules.
     #[serde(default)]
     pub judged_by: BTreeMap<Stage, uuid::Uuid>,
-    /// A replica of 0.10.0 stores the entries of this stage here.
-    #[serde(default, skip_serializing)]
-    empty_output: Vec<Entry>,
 }
 
 /// The programs of a stage are judged by the same rules, once the earlier stages have ended.
@@ -114,7 +115,8 @@ impl Plan {
         command: &StartVerification,
         requester: Requester,
     ) -> Outcome<Plan> {
-        let mut plan = Plan { lane: lane.to_owned(), ..Plan::default() };
+        let site = session.store(languages::of_site(session.pool)).await?;
+        let mut plan = Plan { lane: lane.to_owned(), site, ..Plan::default() };
         if command.checker_only == Some(true) {
             checker::plan_compilation(session, version, &mut plan).await?;
             return Ok(plan);
@@ -128,13 +130,11 @@ impl Plan {
     }
 
     pub fn of(row: &VerificationRow) -> Outcome<Plan> {
-        let mut plan = Plan::deserialize(&row.plan).map_err(|_| {
+        Plan::deserialize(&row.plan).map_err(|_| {
             OperationError::NotNow(
                 "another release of judge-relay has stored this verification; verify again".to_owned(),
             )
-        })?;
-        plan.entries.append(&mut plan.empty_output);
-        Ok(plan)
+        })
     }
 
     pub fn in_stage(&self, stage: Stage) -> impl Iterator<Item = &Entry> {
@@ -148,12 +148,12 @@ impl Plan {
         command: &StartVerification,
         requester: Requester,
     ) -> Outcome<()> {
-        let has_jobs = Support::read(session).await?.has_jobs();
+        let is_judger = Support::read(session).await?.is_judger();
         let report = session.store(controller::report(session.pool)).await?;
         let sandboxes = report.and_then(|report| report.sandboxes).unwrap_or_default();
         let works =
             |language: &str| sandboxes.iter().flat_map(|sandbox| &sandbox.languages).any(|name| name == language);
-        let room = if has_jobs { SOURCE_BYTES_MAX } else { source_room(&version.definition) };
+        let room = if is_judger { SOURCE_BYTES_MAX } else { source_room(&version.definition) };
         self.skipped.clone_from(&version.definition.skipped_solutions);
         for (index, solution) in version.definition.solutions.iter().enumerate() {
             let program = &solution.program;
@@ -165,17 +165,17 @@ impl Plan {
             };
             let is_measured = self.time_rule.is_some() && solution.label == Label::Accepted;
             let stage = if is_measured { Stage::Measure } else { Stage::Solutions };
-            // A judge with typed jobs finds standard and class itself, as for a contestant's source.
-            let options = if has_jobs { LanguageOptions::new() } else { program.options.clone() };
+            // The judger finds standard and class itself, as for a contestant's source.
+            let options = if is_judger { LanguageOptions::new() } else { program.options.clone() };
             let entry = Entry { label: solution.label, options, ..Entry::new(stage, index, &solution.path, language) };
             let request = entry.request(version.id, source);
-            let bytes = if has_jobs { request.source.len() } else { request.source_bytes() };
+            let bytes = if is_judger { request.source.len() } else { request.source_bytes() };
             let path = solution.path.clone();
             let is_optional = BuiltInLanguage::named(language).is_some_and(|built_in| built_in.is_optional);
             let is_for_grading = requester == Requester::Grading;
             // A trial in any other language would wait until the operator has installed it.
             let must_work = is_optional || (is_for_grading && !sandboxes.is_empty());
-            if !version.definition.takes(language) {
+            if !self.site.is_taken(&version.definition, language) {
                 self.skipped.push(SkippedSolution { path, reason: format!("the problem does not take {language}") });
             } else if bytes > room {
                 let reason = format!("a request for this problem has room for only {room} bytes of source");

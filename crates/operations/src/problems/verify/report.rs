@@ -40,9 +40,9 @@ pub struct Verification {
     /// The time limit derived from the accepted solutions. The other solutions are judged with this limit.
     pub derived_time_limit_ms: Option<u32>,
     pub warnings: Vec<String>,
-    /// True if the verification has finished, there's at least one solution, and `agrees` is true for all of them. In a
-    /// multi-pass problem, an accepted solution must also have reached a second pass. With `checker_only`, it's true if
-    /// all the programs compiled.
+    /// True if the verification has finished, there's at least one solution, and `agrees` is true for all of them. The
+    /// checker must not fail on an empty output, and in a multi-pass problem, an accepted solution must have reached a
+    /// second pass. With `checker_only`, it's true if all the programs compiled.
     pub passed: bool,
     /// Whether it tries to derive a time limit.
     #[serde(skip)]
@@ -94,7 +94,8 @@ impl Verification {
             plan.in_stage(Stage::Compile).count() == version.definition.jury_programs().count()
                 && checker::has_compiled(version, plan)
         } else {
-            !report.solutions.is_empty() && report.solutions.iter().all(|trial| trial.agrees) && !lacks_second_pass
+            let all_agree = !report.solutions.is_empty() && report.solutions.iter().all(|trial| trial.agrees);
+            all_agree && !lacks_second_pass && !checker::fails_on_empty_output(plan)
         };
         report.passed = is_right && row.is_finished && row.failure.is_none();
         report
@@ -124,7 +125,7 @@ impl Verification {
                 self.derived_time_limit_ms = Some(time_ms);
                 let definition = time_limit::applied(&version.definition, time_ms);
                 for trial in &mut self.solutions {
-                    trial.time_limit_ms = definition.time_ms(&trial.language);
+                    trial.time_limit_ms = plan.site.time_ms(&definition, &trial.language);
                 }
             }
             Some(Err(why)) => self.warnings.insert(0, format!("no time limit can be derived: {why}")),

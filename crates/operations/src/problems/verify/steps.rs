@@ -85,7 +85,8 @@ async fn record_endings(
         let failure = failures.remove(&id).map(|message| checker::with_file_name(version, &message));
         if failure.is_some() || row.is_overdue || !matches!(state, Some(State::Pending | State::Judging)) {
             let definition = rules(version, plan, entry.stage);
-            let mut ending = Ending::read(session, version, &definition, entry, SubmissionId(id), failure).await?;
+            let mut ending =
+                Ending::read(session, version, &definition, &plan.site, entry, SubmissionId(id), failure).await?;
             if row.is_overdue && state == Some(State::Cancelled) {
                 ending.trial.message = Some(HAD_NO_TURN.to_owned());
             }
@@ -158,7 +159,7 @@ fn rules(version: &Version, plan: &Plan, stage: Stage) -> Definition {
                 Some(Ok(time_ms)) => time_limit::applied(stored, time_ms),
                 _ => stored.clone(),
             };
-            if plan.in_stage(stage).any(|entry| Rule::of(version, entry.label).is_some()) {
+            if plan.in_stage(stage).any(|entry| Rule::of(version, entry).is_some()) {
                 rules.policy = Policy::All;
             }
             rules

@@ -1,17 +1,17 @@
 //! Derives a time limit from the accepted solutions.
 
 use judge_relay_judging::problem::{Definition, Limits, TIME_MS, TimeRule};
+use judge_relay_judging::site_languages::SiteLanguages;
 use judge_relay_protocol::Verdict;
 use judge_relay_store::problems::Version;
 
 use super::plan::{Plan, Stage};
 use super::trials::Ending;
 
-/// The rule by which to derive a limit. Pairs have none, and older versions do not tell whether theirs is a guess.
+/// The rule by which to derive a limit. Pairs don't have one.
 pub fn rule(version: &Version, is_requested: bool) -> Option<TimeRule> {
     let details = &version.details;
-    let may_be_guess = details.is_time_limit_guessed || details.options.is_none();
-    details.time_rule.or(is_requested.then_some(TimeRule::LEGACY)).filter(|_| may_be_guess)
+    details.time_rule.or(is_requested.then_some(TimeRule::LEGACY)).filter(|_| details.is_time_limit_guessed)
 }
 
 pub fn applied(definition: &Definition, time_ms: u32) -> Definition {
@@ -22,17 +22,17 @@ pub fn applied(definition: &Definition, time_ms: u32) -> Definition {
 pub fn derived(plan: &Plan, definition: &Definition) -> Option<Result<u32, String>> {
     let accepted: Vec<&Ending> =
         plan.in_stage(Stage::Measure).map(|entry| entry.ending.as_ref()).collect::<Option<_>>()?;
-    Some(derive(definition, plan.time_rule?, &accepted))
+    Some(derive(definition, &plan.site, plan.time_rule?, &accepted))
 }
 
 /// A solution's time counts divided by the factor of its language.
-fn derive(definition: &Definition, rule: TimeRule, accepted: &[&Ending]) -> Result<u32, String> {
+fn derive(definition: &Definition, site: &SiteLanguages, rule: TimeRule, accepted: &[&Ending]) -> Result<u32, String> {
     let mut trials = accepted.iter().map(|ending| &ending.trial);
     if let Some(open) = trials.find(|trial| matches!(trial.verdict, None | Some(Verdict::TimeLimitExceeded))) {
         return Err(format!("{} did not finish", open.path));
     }
     let base_ms = |Ending { trial, .. }: &Ending| {
-        let percent = definition.time_percent.get(&trial.language).copied().unwrap_or(100).max(1);
+        let percent = site.time_percent(definition, &trial.language).max(1);
         u32::try_from(trial.time_ms.unwrap_or(0)).unwrap_or(u32::MAX).saturating_mul(100).div_ceil(percent)
     };
     let passed = accepted.iter().copied().filter(|ending| ending.has_passed_all_cases);

@@ -2,6 +2,7 @@
 
 use judge_relay_judging::problem::scoring::Points;
 use judge_relay_judging::problem::{CheckerPoints, Definition, Label};
+use judge_relay_judging::site_languages::SiteLanguages;
 use judge_relay_protocol::heng::result::{CasesDecision, parse_finish};
 use judge_relay_protocol::{SubmissionId, Verdict};
 use judge_relay_store::problems::Version;
@@ -15,6 +16,7 @@ use super::plan::{Entry, Stage};
 use super::python_2;
 use crate::events::payloads::Details;
 use crate::problems::sources;
+use crate::reports::plain_text;
 use crate::reports::submissions::current_status::current_status;
 use crate::{OperationError, Outcome, Session};
 
@@ -41,9 +43,10 @@ pub struct Trial {
     pub time_ms: Option<i64>,
     /// The time limit for the solution's language.
     pub time_limit_ms: u32,
-    /// The message from the compiler or the failing case, or the reason why there isn't a verdict.
+    /// The message from the compiler or the failing case, the first difference in the output, or the reason why there
+    /// isn't a verdict.
     pub message: Option<String>,
-    /// The end of what the solution wrote to standard error in the failing case.
+    /// What the solution wrote to standard error in the failing case, without its middle if it's long.
     pub error_output: Option<String>,
     /// The ID of the shadow submission, which you can pass to `submissions show`.
     #[schema(value_type = Uuid)]
@@ -71,6 +74,7 @@ impl Ending {
         session: Session<'_>,
         version: &Version,
         definition: &Definition,
+        site: &SiteLanguages,
         entry: &Entry,
         id: SubmissionId,
         checker_failure: Option<String>,
@@ -89,9 +93,15 @@ impl Ending {
         let is_last_accepted = cases.get(entry.index).is_some_and(|case| case.kind.as_deref() == Some("Accepted"));
         let accepts_empty = entry.stage == Stage::EmptyOutput && is_last_accepted;
         let verdict = verdict.map(|first| if accepts_empty { Verdict::Accepted } else { first });
-        let verdicts = cases.iter().enumerate().filter_map(|(index, case)| Some((index, case.verdict.parse().ok()?)));
-        let rule = Rule::of(version, entry.label).filter(|_| verdict.is_some());
-        let deciding = rule.and_then(|rule| rule.apply(entry.label, &Vec::from_iter(verdicts)));
+        // An ICPC validator accepts whatever it gives points to.
+        let has_icpc_points =
+            definition.checker_points.is_some_and(CheckerPoints::is_icpc) || definition.folders.is_some();
+        let verdicts = Vec::from_iter(cases.iter().enumerate().filter_map(|(index, case)| {
+            let is_accepted = has_icpc_points && report["result"]["cases"][index]["isPartial"] == true;
+            Some((index, if is_accepted { Verdict::Accepted } else { case.verdict.parse().ok()? }))
+        }));
+        let rule = Rule::of(version, entry).filter(|_| verdict.is_some_and(Verdict::is_eligible));
+        let deciding = rule.and_then(|rule| rule.apply(entry.label, &verdicts));
         let verdict = deciding.map(|(_, verdict)| verdict).or(verdict);
         let first_failing = cases.iter().position(|case| case.kind.as_deref() != Some("Accepted"));
         let failing_index = deciding.map(|(index, _)| index).or(first_failing);
@@ -103,7 +113,11 @@ impl Ending {
             (None, _) if has_checker_failed => (None, checker_failure),
             (None, _) => (None, Some(format!("it was held by {}", current_status(&journey).holder))),
             (Some(verdict), _) if !verdict.is_eligible() => (None, compile_message.clone()),
-            (Some(_), Some((name, case))) => (Some(name.clone()), case.extra_message),
+            (Some(_), Some((name, case))) => {
+                let difference = explanation.as_ref().and_then(|one| one.difference.as_ref());
+                let text = difference.map(|difference| plain_text::difference(difference).trim_start().to_owned());
+                (Some(name.clone()), text.or(case.extra_message))
+            }
             (Some(_), None) => (None, None),
         };
         let score = journey.submission.score;
@@ -112,12 +126,18 @@ impl Ending {
         let has_its_points = is_partial || entry.label != Label::PartiallyAccepted;
         let has_its_verdict = verdict.is_some_and(|verdict| entry.label.agrees_with(verdict));
         let has_passed_all_cases = verdict == Some(Verdict::Accepted) || has_credit_in_all_cases(&report);
-        // An ICPC validator accepts whatever it gives points to.
-        let has_icpc_points =
-            definition.checker_points.is_some_and(CheckerPoints::is_icpc) || definition.folders.is_some();
         // Graders may give all points although a case has failed.
         let has_all_points = definition.folders.is_some() && score.is_some() && score == max_score;
         let is_accepted_by_icpc = (has_passed_all_cases && has_icpc_points) || has_all_points;
+        let fits_folder =
+            (has_its_points && has_its_verdict) || (entry.label == Label::Accepted && is_accepted_by_icpc);
+        let (agrees, message) = match rule {
+            Some(Rule::Stated(expectation)) => {
+                let unmet = expectation.check(&Vec::from_iter(verdicts.iter().map(|case| case.1)), score).err();
+                (unmet.is_none(), unmet.map(|unmet| unmet.to_string()).or(message))
+            }
+            _ => (fits_folder, message),
+        };
         let trial = Trial {
             path: entry.path.clone(),
             language: entry.language.clone(),
@@ -125,10 +145,10 @@ impl Ending {
             verdict,
             score,
             max_score,
-            agrees: (has_its_points && has_its_verdict) || (entry.label == Label::Accepted && is_accepted_by_icpc),
+            agrees,
             failing_case,
             time_ms: journey.submission.time_max_ms,
-            time_limit_ms: definition.time_ms(&entry.language),
+            time_limit_ms: site.time_ms(definition, &entry.language),
             message: message.filter(|text| !text.trim().is_empty()),
             error_output: explanation.map(|one| one.error_output.text).filter(|text| !text.trim().is_empty()),
             submission_id: id,

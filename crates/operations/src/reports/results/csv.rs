@@ -59,6 +59,7 @@ impl ResultTable {
 fn grade(cell: &ResultCell, is_scored: bool, dialect: Dialect) -> String {
     match cell.score {
         Some(score) => dialect.number(score.into()),
+        None if cell.withheld => "withheld".to_owned(),
         // It was accepted before the problem got points. A 1 would read as one point.
         None if cell.solved && is_scored => "solved".to_owned(),
         None if cell.solved => "1".to_owned(),

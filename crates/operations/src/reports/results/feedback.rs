@@ -1,7 +1,6 @@
 //! What a student may read of a submission.
 
-use judge_relay_judging::job::notes;
-use judge_relay_judging::job::result::{Excerpt, is_error_line};
+use judge_relay_judging::job::result::Excerpt;
 use judge_relay_store::problems::{self, Version};
 use judge_relay_store::reports::journey::{self, SubmissionRow};
 use uuid::Uuid;
@@ -53,15 +52,10 @@ pub async fn read(session: Session<'_>, id: Uuid) -> Outcome<Option<Feedback>> {
         remove_interactors_texts(&mut details, version);
     }
     // A later upload may have made the files secret.
-    let versions = || judged_with.iter().chain(&current);
-    let secret_files: Vec<&str> = versions().flat_map(secret_file_names).collect();
-    let has_secret_files =
-        versions().any(|version| !version.details.has_full_feedback && secret_file_names(version).next().is_some());
+    let has_secret_files = judged_with.iter().chain(&current).any(hides_output);
     if has_secret_files {
         remove_output(&mut details);
     }
-    let errors = if has_secret_files { Errors::InOwnFiles } else { Errors::InAllFiles };
-    details.compile_message = details.compile_message.map(|message| without_quotes(message, &secret_files, errors));
     Ok(Some(Feedback { submission: journey.submission, details, has_secret_files }))
 }
 
@@ -75,6 +69,7 @@ fn secret_case(index: usize, verdict: &'static str) -> ReportedCase {
         wall_time: None,
         memory: None,
         limit: None,
+        public: false,
         extra_message: None,
         team_message: None,
         team_message_public: None,
@@ -92,91 +87,16 @@ fn remove_interactors_texts(details: &mut Details, version: &Version) {
     }
 }
 
-fn secret_file_names(version: &Version) -> impl Iterator<Item = &str> {
-    let secret = version.definition.included.values().filter(|_| !version.details.include_in_runs);
-    secret.flat_map(|included| included.files.keys()).filter_map(|path| path.rsplit('/').next())
+fn hides_output(Version { definition, details, .. }: &Version) -> bool {
+    definition.included_files().next().is_some() && !details.include_in_runs && !details.has_full_feedback
 }
 
-/// A program can print the files beside it, a traceback quotes them, and a checker's message quotes the output.
+/// A program can print the files beside it, and a checker's message quotes the output.
 fn remove_output(details: &mut Details) {
     details.cases.iter_mut().for_each(ReportedCase::remove_messages);
     for explanation in &mut details.explanations {
         explanation.output = None;
         explanation.difference = None;
         explanation.error_output = Excerpt::default();
-    }
-}
-
-/// The compile errors that a student may read.
-#[derive(Clone, Copy)]
-enum Errors {
-    InOwnFiles,
-    /// An error in a unit test tells which method the submission lacks. Its line would reveal a secret test.
-    InAllFiles,
-}
-
-/// A compiler names a file before it quotes from it. So the lines before the first name of a secret file stay, with
-/// the judger's notes. After it, only the first lines of the `errors` do, such as
-/// `solution.c:3:1: error: expected ';'`.
-fn without_quotes(message: String, secret_files: &[&str], errors: Errors) -> String {
-    let names_secret = |text: &str| secret_files.iter().any(|name| text.contains(name));
-    if !names_secret(&message) {
-        return message;
-    }
-    let is_quoted = |text: &str| text.starts_with(char::is_whitespace) || text.contains(['"', ';', '|']);
-    let is_place = |text: &str| !is_quoted(text) && text.ends_with(char::is_numeric);
-    let is_error_at_place = |line: &str| line.split_once(": error: ").is_some_and(|(place, _)| is_place(place));
-    // javac quotes a line as it stands, and a test may have an error's text in a string.
-    let begins_with_path = |line: &str| line.split_once(": ").is_some_and(|(path, _)| !path.contains([' ', '"']));
-    let mut kept: Vec<&str> = message.lines().take_while(|line| line.starts_with(notes::PREFIX)).collect();
-    kept.extend(message.lines().skip(kept.len()).take_while(|line| !names_secret(line)));
-    let rest = message.lines().skip(kept.len());
-    kept.extend(rest.filter(|line| match errors {
-        Errors::InOwnFiles => is_error_at_place(line) && !names_secret(line),
-        // javac names what it cannot find in a line of its own.
-        Errors::InAllFiles => {
-            is_error_at_place(line) || (is_error_line(line) && begins_with_path(line)) || line.starts_with("  symbol: ")
-        }
-    }));
-    kept.join("\n")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn notes_stay_and_quotes_go() {
-        let message = "Note: main.c\nmain.c:1:2: error: one\n 1 | password\nNote: password\nmy own.c:3:4: error: two\n";
-        let kept = without_quotes(message.to_owned(), &["main.c"], Errors::InOwnFiles);
-        assert_eq!(kept, "Note: main.c\nmy own.c:3:4: error: two");
-    }
-
-    #[test]
-    fn full_feedback_quotes_no_test() {
-        let error = "Tests.java:9: error: cannot find symbol";
-        let symbol = "  symbol:   method size()";
-        let message = format!("{error}\n    assertEquals(42, stack.size());\n         ^\n{symbol}\n1 error\n");
-        assert_eq!(without_quotes(message, &["Tests.java"], Errors::InAllFiles), format!("{error}\n{symbol}"));
-    }
-
-    #[test]
-    fn a_quoted_string_is_no_error() {
-        let error = "Tests.java:9: error: cannot find symbol";
-        let message = format!("{error}\nassertEquals(\"a:1: error: secret\", parse(text));\n");
-        assert_eq!(without_quotes(message, &["Tests.java"], Errors::InAllFiles), error);
-    }
-
-    #[test]
-    fn full_feedback_names_a_missing_function() {
-        let message = "/usr/bin/ld: main.o: in function `main':\nmain.c:(.text+0x1a): undefined reference to `twice'";
-        assert_eq!(without_quotes(message.to_owned(), &["main.c"], Errors::InAllFiles), message);
-    }
-
-    #[test]
-    fn full_feedback_names_a_missing_header() {
-        let error = "own.h:1:10: fatal error: conio.h: No such file or directory";
-        let message = format!("In file included from main.c:2:\n{error}\n    3 | puts(\"a: error: secret\");\n");
-        assert_eq!(without_quotes(message, &["main.c"], Errors::InAllFiles), error);
     }
 }

@@ -68,12 +68,15 @@ pub struct ResultCell {
     pub solved: bool,
     /// When the first accepted submission was made.
     pub solved_at: Option<DateTime<Utc>>,
-    /// The best score, or null for a pass-fail problem.
+    /// The best score, or null for a pass-fail problem. If the problem's `score_mode` is `max_subtask`, it's the sum of
+    /// the best result for each group. Scores from older versions are converted to the current points.
     #[schema(value_type = Option<f64>)]
     pub score: Option<Points>,
     pub max_score: Option<f64>,
+    /// Whether the score adds up groups from several submissions. If so, `submission_id` is the last of them.
+    pub combined: bool,
     /// The earliest submission with the best score. For a pass-fail problem, it's the earliest accepted submission, or
-    /// null if there isn't one. For a hand-in that was graded from a folder and earned 0 points, it's the last try.
+    /// null if there isn't one. A graded hand-in replaces all of the user's earlier submissions.
     pub submission_id: Option<Uuid>,
     /// When that submission was made.
     pub submitted_at: Option<DateTime<Utc>>,
@@ -84,8 +87,10 @@ pub struct ResultCell {
     pub attempts: Option<i64>,
     /// Whether any submission is pending, judging or parked, including during a rejudge.
     pub unjudged: bool,
+    /// Whether a grading has withheld the user's grade. The cell then has no score and isn't solved.
+    pub withheld: bool,
     /// Whether any submission got its verdict from an older version of the problem, in which case a rejudge may change
-    /// the cell.
+    /// the cell. Verdicts that an operator kept when applying a comparison don't count.
     pub outdated: bool,
     /// The newest submission, or null if it has expired.
     pub last_submission_id: Option<Uuid>,
@@ -134,9 +139,10 @@ impl ResultTable {
         self.items.iter().filter_map(|row| row.cells.get(problem_id)).filter(|cell| cell.solved).count()
     }
 
-    /// Sorts the rows for a reader. Users who tie are in the natural order of their names: `team2` before `team10`.
-    pub fn sort_rows(&mut self, order: RowOrder) {
-        self.items.sort_by_cached_key(|row| {
+    /// The rows in a reader's order. Users who tie are in the natural order of their names: `team2` before `team10`.
+    pub fn sorted_rows(&self, order: RowOrder) -> Vec<&ResultRow> {
+        let mut rows = Vec::from_iter(&self.items);
+        rows.sort_by_cached_key(|row| {
             let solved = Reverse(row.solved);
             let points = Reverse(row.score.unwrap_or_default());
             let rank = match order {
@@ -146,6 +152,7 @@ impl ResultTable {
             };
             (rank, natural_order(row.user_name.as_ref().unwrap_or(&row.user_id)))
         });
+        rows
     }
 
     pub fn has_scores(&self) -> bool {
@@ -175,11 +182,13 @@ impl ResultRow {
             solved_at: stored.solved_at,
             score: stored.score.and_then(|score| score.try_into().ok()),
             max_score: stored.max_score,
+            combined: stored.is_combined,
             submission_id: stored.submission_id,
             submitted_at: stored.submitted_at,
             expired: stored.is_expired,
             attempts: (self.expired_submissions == 0).then_some(stored.attempts),
             unjudged: stored.is_unjudged,
+            withheld: stored.is_withheld,
             outdated,
             last_submission_id: stored.last_submission_id,
         };

@@ -55,8 +55,8 @@ pub struct Export {
 impl Export {
     /// Lists the submissions, and records the export in the audit log.
     pub async fn begin(session: Session<'_>, filter: &ResultFilter, extent: Extent) -> Outcome<Export> {
-        let Contents { ids, expired } = list(session, filter, extent).await?;
-        let packer = on_thread(move || Packer::new(extent, &expired)).await?;
+        let Contents { ids, combined, expired } = list(session, filter, extent).await?;
+        let packer = on_thread(move || Packer::new(extent, combined, &expired)).await?;
         let target = filter.course_id.as_ref().or(filter.contest_id.as_ref()).or(filter.problem_id.as_ref());
         let action = Action {
             actor: session.by,

@@ -1,5 +1,6 @@
 //! Writes programs into a zip, and a line for each into the zip's list. It blocks its thread.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufWriter, Read, Seek, Write};
 use std::sync::mpsc::{self, Receiver, Sender};
@@ -14,6 +15,7 @@ use judge_relay_store::reports::result_table::sources::{ExpiredResult, Extent, S
 use rawzip::time::UtcDateTime;
 use rawzip::{CompressionMethod, ZipArchiveWriter};
 use serde::Serialize;
+use uuid::Uuid;
 
 use super::paths::Names;
 use crate::common::spreadsheet::{BYTE_ORDER_MARK, Dialect};
@@ -65,6 +67,8 @@ pub(super) struct Packer {
     written: Receiver<Vec<u8>>,
     list: BufWriter<File>,
     extent: Extent,
+    /// The submissions that share a result with others, and so need folders of their own.
+    combined: BTreeSet<Uuid>,
     problem_folders: Names,
     /// A user's folder has the same name in each problem.
     user_folders: Names,
@@ -72,7 +76,7 @@ pub(super) struct Packer {
 }
 
 impl Packer {
-    pub(super) fn new(extent: Extent, expired: &[ExpiredResult]) -> io::Result<Packer> {
+    pub(super) fn new(extent: Extent, combined: BTreeSet<Uuid>, expired: &[ExpiredResult]) -> io::Result<Packer> {
         let mut list = BufWriter::new(tempfile::tempfile()?);
         write!(list, "{BYTE_ORDER_MARK}{}", DIALECT.line(&HEADINGS))?;
         for result in expired {
@@ -86,6 +90,7 @@ impl Packer {
             written,
             list,
             extent,
+            combined,
             problem_folders,
             user_folders: Names::default(),
             totals: Totals { without_source: expired.len(), ..Totals::default() },
@@ -112,8 +117,8 @@ impl Packer {
         let problem = self.problem_folders.folder(&submission.problem_id);
         let user = self.user_folders.folder(&submission.user_id);
         let folder = match self.extent {
-            Extent::Counted => format!("{problem}/{user}"),
-            Extent::All => format!("{problem}/{user}/{}", submission.id),
+            Extent::Counted if !self.combined.contains(&submission.id) => format!("{problem}/{user}"),
+            Extent::Counted | Extent::All => format!("{problem}/{user}/{}", submission.id),
         };
         let mut names = Names::default();
         for SourceFile { path, text } in files {
@@ -184,7 +189,7 @@ fn line(submission: &StoredSource, source: &str, folder: &str) -> String {
         submission.language.as_deref().unwrap_or_default(),
         if submission.is_excluded { "excluded" } else { &submission.state },
         submission.verdict.as_deref().unwrap_or_default(),
-        &score(submission.score),
+        &if submission.is_withheld { "withheld".to_owned() } else { score(submission.score) },
         source,
         folder,
     ];

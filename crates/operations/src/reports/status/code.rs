@@ -214,7 +214,7 @@ impl NoticeCode {
             LanguageMissing | StandbyLost | SandboxWarning => note(Nobody, &[]),
             LanguageWaiting if is_severe => urgent(Many, &[SandboxFailing]),
             LanguageWaiting | LanguageFailing | LanguageUnknown | SystemErrors => note(Few, &[]),
-            CheckerFailing => urgent(Many, &[SystemErrors, DeadLetters]),
+            CheckerFailing => urgent(Many, &[DeadLetters]),
             // Waiting work
             DeadLetters | Quarantine => urgent(Few, &[]),
             // An operator has chosen the pause, so it must not change the exit code of `status`.

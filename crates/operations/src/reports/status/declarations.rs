@@ -182,7 +182,7 @@ impl NoticeCode {
                  its /v1/status will tell you why.",
             ],
             OlderReplica => [
-                "A replica on {} is older than 0.11.0 and must not run alongside this version",
+                "A replica on {} is older than 0.13.0 and must not run alongside this version",
                 "New replicas won't become ready while the old one is running, so stop or upgrade it. Then redrive the \
                  parked submissions and rejudge any that were judged while it was running.",
             ],
@@ -313,8 +313,8 @@ impl NoticeCode {
             ],
             SystemErrors => [
                 "The latest submissions ended in system errors",
-                "You can find the judge's message in each submission's history. Check the problem's checker and test \
-                 data first, then the workers.",
+                "You can find the judge's message in each submission's history. Check the problem's test data \
+                 first, then the workers.",
             ],
             DeadLetters => [
                 "Parked items that need an operator: {}",

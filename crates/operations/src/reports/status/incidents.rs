@@ -72,7 +72,7 @@ mod tests {
             ("!controller_silent !no_judger judgers_lost sandbox_failing sandbox_failing", "!no_judger"),
             ("!controller_unreachable !nothing_starts !dead_letters", "!controller_unreachable !dead_letters"),
             ("!webhook_failing@a consumer_lag@a consumer_lag@b", "!webhook_failing consumer_lag"),
-            ("!checker_failing@a system_errors@a !dead_letters", "!checker_failing !dead_letters"),
+            ("!checker_failing@a !dead_letters@a system_errors", "!checker_failing system_errors"),
             ("migration_waiting !no_replica consumer_lag", "!migration_waiting"),
             ("lane_paused !quarantine", "!quarantine lane_paused"),
         ] {

@@ -247,10 +247,7 @@ impl Facts {
         found.extend(controller.failed_checkers.iter().map(|checker| self.of_checker(checker)));
         match controller.failing_since {
             None if controller.judgers_at_fault => found.push(Notice::new(C::JudgerBroken, [])),
-            None if controller.failing > 1 => {
-                let problem = Notice::new(C::SystemErrors, []);
-                found.push(problem.about(Subject::FailedCheckers).on("submissions"));
-            }
+            None if controller.failing > 1 => found.push(Notice::new(C::SystemErrors, []).on("submissions")),
             _ => {}
         }
         if let Some(undelivered) = controller.undelivered.filter(|_| controller.undelivered_pile_up) {
@@ -288,7 +285,7 @@ impl Facts {
             found.push(Notice::new(C::Quarantine, values).on("quarantine"));
         }
         for batch in &self.comparisons {
-            let name = Argument::Verbatim(batch.reason.clone().unwrap_or_else(|| batch.id.to_string()));
+            let name = Argument::verbatim(&batch.name);
             let values = [name, Argument::span(self.now - batch.since), Argument::count(batch.unfinished)];
             let notice = Notice::new(C::ComparisonWaiting, values).on(&format!("rejudges/{}", batch.id));
             found.push(match batch.unfinished {

@@ -52,6 +52,13 @@ pub struct Notice {
 }
 
 impl Notice {
+    /// Whether it may be the reason why a submission of the reader isn't being judged.
+    pub fn delays_judging(&self) -> bool {
+        let is_backlog = self.code == NoticeCode::BacklogOld && self.harm != Harm::Nobody;
+        let is_about_events = self.phrase.text == Text::from(StatusText::EventsStall);
+        self.other_tenant.is_none() && (self.explains_stall || is_backlog && !is_about_events)
+    }
+
     /// The notice with the text and the advice that are [declared](NoticeCode::english) for its code.
     pub(super) fn new(code: NoticeCode, values: impl IntoIterator<Item = Argument>) -> Notice {
         let phrase = Phrase::new(code, values);

@@ -33,7 +33,8 @@ impl Facts {
                 add(&endpoint.tenant, notice);
             }
         }
-        for (tenant, count) in dead_letters::count_by_tenant(pool).await? {
+        let own_dead_letters: i64 = self.dead_letters.iter().map(|group| group.count).sum();
+        for (tenant, count) in dead_letters::count_by_tenant(pool, own_dead_letters).await? {
             add(&tenant, Notice::new(C::DeadLetters, [Argument::count(count)]).on("dead-letters"));
         }
         for (tenant, count) in quarantine::count_by_tenant(pool).await? {

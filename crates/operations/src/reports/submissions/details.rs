@@ -7,6 +7,7 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::judgings::case_result;
+use super::secrets::Secrets;
 
 /// The cases, explanations and compiler message of one verdict.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, ToSchema)]
@@ -14,7 +15,7 @@ use super::judgings::case_result;
 pub struct Details {
     /// The test cases.
     pub cases: Vec<ReportedCase>,
-    /// The compiler's output for the user's program. Null for viewers.
+    /// The compiler's output for the user's program, without the source lines of the problem's files. Null for viewers.
     pub compile_message: Option<String>,
     /// What the program did in up to ten failing cases. Secret cases are left out.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -25,6 +26,8 @@ pub struct Details {
     /// A failure in a case that did not decide the verdict. Only operators get it, in the same way.
     #[serde(skip)]
     pub checker_failure: Option<CheckerFailure>,
+    #[serde(skip)]
+    secrets: Secrets,
 }
 
 impl Details {
@@ -39,20 +42,33 @@ impl Details {
     pub fn for_operators(report: &Value) -> Details {
         let text = |pointer| Some(report.pointer(pointer)?.as_str()?.to_owned());
         let explanations = report["explanations"].as_array().into_iter().flatten().take(EXPLANATIONS_MAX);
+        let secrets = Secrets::of(report);
         Details {
-            cases: reported_cases(report),
+            cases: reported_cases(report, &secrets),
             compile_message: text("/result/extra/user/compileMessage"),
             explanations: explanations.filter_map(|one| Explanation::deserialize(one).ok()).collect(),
             sandbox: text("/result/sandbox"),
             checker_failure: CheckerFailure::read(&report["checker_failure"]),
+            secrets,
         }
     }
 
     /// Removes what only operators may see.
     pub fn remove_secrets(&mut self) {
         self.explanations.retain(|explanation| explanation.public);
-        for case in self.cases.iter_mut().filter(|case| case.is_team_message_secret()) {
-            case.remove_team_message();
+        for case in &mut self.cases {
+            if case.is_team_message_secret() {
+                case.remove_team_message();
+            }
+            if !case.public && self.secrets.is_uploaded() {
+                case.extra_message = None;
+            }
+        }
+        if let Some(message) = &mut self.compile_message {
+            self.secrets.remove_quotes(message);
+        }
+        for explanation in &mut self.explanations {
+            self.secrets.remove_quotes_from_excerpt(&mut explanation.error_output);
         }
         self.sandbox = None;
         self.checker_failure = None;
@@ -91,7 +107,10 @@ pub struct ReportedCase {
     /// The memory in bytes.
     #[schema(value_type = Option<f64>)]
     pub memory: Option<serde_json::Number>,
-    /// The judge's message.
+    /// Whether the submitter is allowed to see the case's data. It's true for an uploaded problem's samples, and for
+    /// all cases of an open problem.
+    pub public: bool,
+    /// The message from the judge or the checker. For a secret case of an uploaded problem, only operators can see it.
     pub extra_message: Option<String>,
     /// What an ICPC validator wrote to `teammessage.txt`, up to 1 KiB. For a secret case, only operators can see it.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -139,12 +158,13 @@ pub fn adds_to_verdict(message: &str) -> bool {
     !matches!(message.trim(), "" | "AC" | "WA" | "PE")
 }
 
-fn reported_cases(report: &Value) -> Vec<ReportedCase> {
+fn reported_cases(report: &Value, secrets: &Secrets) -> Vec<ReportedCase> {
     let text = |value: &Value| value.as_str().map(str::to_owned);
     let reported = |(index, case): (usize, &Value)| ReportedCase {
         kind: text(&case["kind"]),
         time: case["time"].as_number().cloned(),
         memory: case["memory"].as_number().cloned(),
+        public: secrets.is_public(index),
         extra_message: text(&case["extraMessage"]),
         team_message: None,
         team_message_public: None,
@@ -176,14 +196,16 @@ mod tests {
             {"kind": 1, "time": "2", "memory": null},
             "nonsense",
         ]});
-        let shown = serde_json::to_value(reported_cases(&serde_json::json!({"result": result}))).expect("serialises");
+        let shown =
+            serde_json::to_value(Details::of(&serde_json::json!({"result": result})).cases).expect("serialises");
         let nothing = serde_json::json!(
-            {"kind": null, "verdict": "system_error", "time": null, "memory": null, "extraMessage": null});
+            {"kind": null, "verdict": "system_error", "time": null, "memory": null, "public": false,
+             "extraMessage": null});
         let first = serde_json::json!({
             "kind": "Accepted", "verdict": "accepted", "time": 1.5, "memory": 9007199254740993_u64,
-            "extraMessage": "fine",
+            "public": false, "extraMessage": "fine",
         });
         assert_eq!(shown, serde_json::json!([first, nothing, nothing]));
-        assert!(reported_cases(&serde_json::json!({"result": {"cases": null}})).is_empty());
+        assert!(Details::of(&serde_json::json!({"result": {"cases": null}})).cases.is_empty());
     }
 }

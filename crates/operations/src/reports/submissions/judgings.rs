@@ -4,11 +4,13 @@ use chrono::{DateTime, Utc};
 use judge_relay_judging::problem::Definition;
 use judge_relay_judging::problem::scoring::Points;
 use judge_relay_judging::problem::stored::StoredRequest;
+use judge_relay_judging::site_languages::SiteLanguages;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::heng::json;
 use judge_relay_protocol::heng::result::case_verdict;
 use judge_relay_protocol::states::JudgingState;
 use judge_relay_store::OrUnknown;
+use judge_relay_store::problems::languages;
 use judge_relay_store::reports::journey::judgings::{self, JudgingRow};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -66,7 +68,8 @@ pub async fn list(session: Session<'_>, id: Uuid) -> Outcome<Vec<Judging>> {
     if rows.is_empty() {
         return Err(OperationError::NotFound("submission"));
     }
-    Ok(rows.into_iter().map(judging).collect())
+    let site = session.store(languages::of_site(session.pool)).await?;
+    Ok(rows.into_iter().map(|row| judging(row, &site)).collect())
 }
 
 /// The result of a case, from the judge's word for it.
@@ -74,8 +77,8 @@ pub fn case_result(kind: &str) -> &'static str {
     case_verdict(kind).map_or(if kind == "Unjudged" { "not_run" } else { "system_error" }, Verdict::as_str)
 }
 
-fn judging(row: JudgingRow) -> Judging {
-    let (time_limit_ms, memory_limit_bytes) = limits(&row).unzip();
+fn judging(row: JudgingRow, site: &SiteLanguages) -> Judging {
+    let (time_limit_ms, memory_limit_bytes) = limits(&row, site).unzip();
     Judging {
         generation: row.generation,
         state: row.state,
@@ -99,12 +102,15 @@ fn judging(row: JudgingRow) -> Judging {
 }
 
 /// Milliseconds and bytes. An uploaded problem's time depends on the language.
-fn limits(row: &JudgingRow) -> Option<(i64, i64)> {
+fn limits(row: &JudgingRow, site: &SiteLanguages) -> Option<(i64, i64)> {
     let request = row.request.as_deref()?;
     if let Some(version) = &row.version {
         let definition = Definition::deserialize(&version.definition).ok()?;
-        let time_ms = definition.time_ms(&StoredRequest::read(request)?.language);
-        return Some((time_ms.into(), i64::from(definition.limits.memory_mib) << 20));
+        // A result that doesn't report its limit was judged without the site's factors.
+        let site = if row.judged_at.is_some() { &SiteLanguages::default() } else { site };
+        let expected_ms = site.time_ms(&definition, StoredRequest::language_of(request)?);
+        let reported_ms = row.time_limit_ms.as_ref().and_then(serde_json::Number::as_i64);
+        return Some((reported_ms.unwrap_or(expected_ms.into()), i64::from(definition.limits.memory_mib) << 20));
     }
     let request = json::parse(request.as_bytes()).ok()?;
     let runtime = request.get("judge")?.get("user")?.get("limit")?.get("runtime")?;

@@ -4,6 +4,7 @@ pub mod current_status;
 pub mod details;
 pub mod history;
 pub mod judgings;
+mod secrets;
 pub mod selection;
 mod summary;
 

@@ -4,7 +4,7 @@ use chrono::{DateTime, Utc};
 use judge_relay_protocol::{SubmissionId, Verdict};
 use judge_relay_store::delivery::live_status;
 use judge_relay_store::reports::search::{Search, Terms};
-use judge_relay_store::reports::selection::{self, Selection};
+use judge_relay_store::reports::selection::{self, IDS_MAX, Selection};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -13,8 +13,6 @@ use crate::common::fields::{Fields, parse_search};
 use crate::delivery::lanes;
 use crate::delivery::submissions::body::Scope;
 use crate::{OperationError, Outcome, Session};
-
-const IDS_MAX: usize = 5_000;
 
 /// The rule for a number of seconds.
 pub const SECONDS_RULE: &str = "must be a whole number of seconds, 0 or more";

@@ -31,6 +31,10 @@ pub struct SubmissionSummary {
     pub problem_name: Option<String>,
     /// The contest's most recent display name.
     pub contest_name: Option<String>,
+    /// The main name of its language, whichever name it was submitted with. Null if it was imported without its
+    /// program.
+    #[schema(example = "python")]
+    pub language: Option<String>,
     /// Its lane.
     pub lane: String,
     /// `pending`, `judging`, `judged`, `parked` or `cancelled`.
@@ -68,6 +72,8 @@ pub struct SubmissionSummary {
     pub excluded_at: Option<DateTime<Utc>>,
     /// The reason that the operator gave for the exclusion.
     pub exclusion_reason: Option<String>,
+    /// True if the submission is only excluded because its user is disqualified.
+    pub disqualified: bool,
 }
 
 impl From<SubmissionRow> for SubmissionSummary {
@@ -81,6 +87,7 @@ impl From<SubmissionRow> for SubmissionSummary {
             user_name: row.user_name,
             problem_name: row.problem_name,
             contest_name: row.contest_name,
+            language: row.language,
             lane: row.lane,
             state: row.state,
             generation: row.generation,
@@ -97,6 +104,7 @@ impl From<SubmissionRow> for SubmissionSummary {
             judged_at: row.judged_at,
             excluded_at: row.excluded_at,
             exclusion_reason: row.exclusion_reason,
+            disqualified: row.is_disqualified,
         }
     }
 }

@@ -2,6 +2,7 @@
 
 mod subtasks;
 
+use judge_relay_judging::problem::scoring::ScoreMode;
 use judge_relay_judging::problem::{Convention, Label, NamedFiles, UploadOptions};
 
 use crate::draft::{Case, Draft, Stated};
@@ -21,7 +22,7 @@ const HARMLESS_KEYS: &str = "feedback_level max_submission_number max_user_test_
                              min_user_test_interval primary_language public_testcases risultati \
                              score_precision version";
 /// A misspelling of one of these changes verdicts or scores.
-const JUDGING_KEYS: &str = "infile memory_limit outfile";
+const JUDGING_KEYS: &str = "infile memory_limit outfile total_value";
 
 pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Draft, Error> {
     let options = context.options;
@@ -51,6 +52,7 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     let draft = Draft {
         name: either(&mut settings, "title", "nome")?.map(|title| title.text),
         groups: groups::flatten(subtasks.groups, &cases)?,
+        score_mode: score_mode(SETTINGS, settings.text("score_mode")?.as_deref(), context.given)?,
         cases,
         time: either(&mut settings, "time_limit", "timeout")?,
         memory: either(&mut settings, "memory_limit", "memlimit")?,
@@ -61,21 +63,23 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         defines_eval: true,
         ..Draft::default()
     };
-    if let Some(mode) = settings.text("score_mode")?.filter(|mode| mode != "max") {
-        warnings.push(score_mode_warning(SETTINGS, &mode));
-    }
     settings.fields.retain(|key, _| !key.starts_with("token_"));
-    let has_time_limit = draft.time.is_some() || options.time_limit_ms.is_some();
+    let has_time_limit = draft.time.is_some() || context.given.time_limit_ms.is_some();
     unknown_keys::report(&settings.finish(&[], HARMLESS_KEYS)?, JUDGING_KEYS, has_time_limit, warnings)?;
     Ok(draft)
 }
 
-/// For a task whose contest combines a user's submissions in a way other than taking the best one.
-pub fn score_mode_warning(settings: &str, mode: &str) -> String {
-    format!(
-        "{settings}: score_mode {mode:.40} is not followed. A user's score comes from their best submission, not from \
-         the best result of each subtask; to get another total, compute it from the submissions' groups"
-    )
+/// Rejects a mode that we can't follow, unless the uploader chooses another.
+pub fn score_mode(settings: &str, stated: Option<&str>, given: &UploadOptions) -> Result<Option<ScoreMode>, Error> {
+    let Some(stated) = stated else { return Ok(None) };
+    let mode = stated.parse().ok();
+    if mode.is_none() && given.score_mode.is_none() {
+        refuse!(
+            "{settings}: score_mode {stated:.40} isn't supported. Give the option score_mode: max counts a user's best \
+             submission, and max_subtask adds up their best result for each subtask"
+        );
+    }
+    Ok(mode)
 }
 
 /// Such a manager may only record the dialogue, so its output would be mistaken for points.
@@ -200,9 +204,7 @@ fn solutions(tree: &Tree) -> Result<Vec<Candidate>, Error> {
     for path in tree.below("sol/").filter(|path| programs::is_source(path) && !is_driver(path, &["grader", "stub"])) {
         let name = path.to_owned();
         candidates.push(match split_extension(path).0 {
-            "sol/solution" | "sol/soluzione" => {
-                Candidate::Labelled { name, label: Label::Accepted, source: Source::at(path), language: None }
-            }
+            "sol/solution" | "sol/soluzione" => Candidate::labelled(name, Label::Accepted, Source::at(path)),
             _ => Candidate::skipped(name, "its verdict is not stated"),
         });
     }

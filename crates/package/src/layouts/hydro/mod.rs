@@ -4,7 +4,6 @@ mod checker_needs;
 mod subtasks;
 mod time_rates;
 
-use judge_relay_judging::job::Feature;
 use judge_relay_judging::problem::included::DEFAULT;
 use judge_relay_judging::problem::{CheckerPoints, Convention, Included, NamedFiles};
 
@@ -30,7 +29,8 @@ const UNSUPPORTED_KEYS: [(&str, &str); 5] = [
 ];
 const HARMLESS_KEYS: &str = "checker checker_type detail judge_extra_files subtasks validator";
 /// A misspelling of one of these, or one of them in the wrong place, changes verdicts or scores.
-const JUDGING_KEYS: &str = "cases checker checker_type filename input memory memory_limit output subtasks";
+const JUDGING_KEYS: &str = "cases checker checker_type filename input judge_extra_files memory memory_limit output \
+                            subtasks time_limit_rate user_extra_files";
 
 /// The standard checkers of testlib that the ICPC comparison can stand for, with its arguments.
 const STANDARD_CHECKERS: [(&str, &str); 8] = [
@@ -66,34 +66,35 @@ pub fn title(all: &Tree, folder: &str) -> Option<String> {
 }
 
 pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Draft, Error> {
-    let options = context.options;
+    let given = context.given;
     let path = SETTINGS.into_iter().find(|path| tree.has(path));
     if path.is_none() && tree.below("").any(|path| path.eq_ignore_ascii_case("config.ini")) {
         refuse!("config.ini has settings of Vijos, which are not read; write them as config.yaml");
     }
     let mut settings = Settings::read(tree, path.unwrap_or(SETTINGS[0]))?;
-    let has_time_limit = settings.fields.contains_key("time") || options.time_limit_ms.is_some();
+    let has_time_limit = settings.fields.contains_key("time") || given.time_limit_ms.is_some();
     let (way, arguments) = way(tree, &mut settings, context, warnings)?;
     let stem = settings.text("filename")?;
     let file = |extension| stem.as_ref().map(|stem| format!("{stem}.{extension}"));
     let subtasks = Subtasks::read(tree, &mut settings, warnings)?;
     let times = subtasks.limits.iter().map(|limits| quantity(&limits.time, TIME_UNITS));
-    let time = one_limit(times, settings.place("time"), ("time_limit_ms", options.time_limit_ms))?;
+    let time = one_limit(times, settings.place("time"), ("time_limit_ms", given.time_limit_ms))?;
     let memories = subtasks.limits.iter().map(|limits| quantity(&limits.memory, MEMORY_UNITS));
-    let memory = one_limit(memories, settings.place("memory"), ("memory_limit_mib", options.memory_limit_mib))?;
+    let memory = one_limit(memories, settings.place("memory"), ("memory_limit_mib", given.memory_limit_mib))?;
     let mut unknown = subtasks.unknown_keys;
-    let mut time_factors = None;
-    if options.time_factors.is_some() {
-        settings.fields.remove("time_limit_rate");
+    let rates = settings.inner("time_limit_rate");
+    let time_factors = if given.time_factors.is_some() {
+        // They're only recorded, so that the next upload can tell whether they've changed.
+        rates.and_then(|rates| time_rates::read(rates, &mut Vec::new(), &mut Vec::new())).ok()
     } else {
-        time_factors = Some(time_rates::read(settings.inner("time_limit_rate")?, &mut unknown, warnings)?);
-    }
+        Some(time_rates::read(rates?, &mut unknown, warnings)?)
+    };
     let included = extra_files(tree, &mut settings)?;
     unknown.extend(settings.finish(&UNSUPPORTED_KEYS, HARMLESS_KEYS)?);
     unknown_keys::report(&unknown, JUDGING_KEYS, has_time_limit, warnings)?;
     let mut groups = groups::flatten(subtasks.groups, &subtasks.cases)?;
-    if !subtasks.are_stated && context.lacks(Feature::Scores) {
-        warnings.push("the judge or a replica lacks scores, so Hydro's default of 100 points is not used".to_owned());
+    if !subtasks.are_stated && context.destination.is_heng {
+        warnings.push("heng-controller lacks scores, so Hydro's default of 100 points is not used".to_owned());
         groups.clear();
     }
     Ok(Draft {
@@ -146,8 +147,16 @@ fn way(
     warnings: &mut Vec<String>,
 ) -> Result<(Way, Vec<String>), Error> {
     // Hydro rules by a testlib program's message, as heng does, so that convention serves as well.
-    let testlib = if context.lacks(Feature::Testlib) { Convention::Heng } else { Convention::Testlib };
+    let testlib = if context.destination.is_heng { Convention::Heng } else { Convention::Testlib };
     match settings.text("type")?.as_deref() {
+        None if settings.fields.get("interactor").is_some_and(|name| !name.is_off())
+            && !context.given.states_judging() =>
+        {
+            refuse!(
+                "{} needs a type; add interactive, or default to ignore the interactor",
+                settings.place("interactor")
+            )
+        }
         None | Some("default") => {}
         Some("interactive") => {
             let path = find(tree, &settings.place("interactor"), &program_name(settings, "interactor")?)?;

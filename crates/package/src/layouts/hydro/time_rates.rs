@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use judge_relay_judging::languages::{BuiltInLanguage, canonical_language, language_of_extension};
+use judge_relay_judging::problem::TIME_FACTOR;
 
 use crate::yaml::Settings;
-use crate::{Error, options, refuse};
+use crate::{Error, refuse};
 
 /// The factors in the form of the option `time_factors`. Adds the languages that we do not have to `unknown`.
 pub fn read(mut rates: Settings, unknown: &mut Vec<String>, warnings: &mut Vec<String>) -> Result<String, Error> {
@@ -18,9 +19,7 @@ pub fn read(mut rates: Settings, unknown: &mut Vec<String>, warnings: &mut Vec<S
             continue;
         };
         match text.parse() {
-            Ok(factor) if options::TIME_FACTOR.contains(&factor) => {
-                by_language.entry(language).or_default().push(factor)
-            }
+            Ok(factor) if TIME_FACTOR.contains(&factor) => by_language.entry(language).or_default().push(factor),
             _ => refuse!("{place} must be a number from 0.1 to 100; change it, or give the option time_factors"),
         }
     }

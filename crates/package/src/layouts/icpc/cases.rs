@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use super::Kind;
 use crate::draft::Case;
-use crate::tree::{Tree, split_extension};
+use crate::layouts::unread;
+use crate::tree::Tree;
 use crate::yaml::Settings;
 use crate::{Error, options, refuse, some_of, unsupported};
 
@@ -37,9 +38,8 @@ pub fn read(tree: &Tree, is_interactive: bool, warnings: &mut Vec<String>) -> Re
     if let Some(path) = paths().find(|path| path.contains(".files/")) {
         return Err(unsupported(path, "files beside the submission (.files)"));
     }
-    let misnamed = some_of(paths().filter(|path| is_misnamed(tree, path)));
-    if !misnamed.is_empty() {
-        refuse!("these files look like cases, but their names must end in .in or .ans: {misnamed}; rename them");
+    if let Some(finding) = unread::misnamed_cases(tree, paths()) {
+        refuse!("{finding}");
     }
     let mut stems: Vec<&str> = paths().filter_map(|path| path.strip_suffix(".in")).collect();
     stems.sort_by(|one, other| one.split('/').cmp(other.split('/')));
@@ -68,21 +68,13 @@ pub fn read(tree: &Tree, is_interactive: bool, warnings: &mut Vec<String>) -> Re
     let lacks_input = |path: &&str| path.strip_suffix(".ans").is_some_and(|stem| !tree.has(&format!("{stem}.in")));
     let lone_answers = some_of(tree.below("data/secret/").filter(lacks_input));
     if !lone_answers.is_empty() {
-        refuse!(
-            "the input is missing for {lone_answers}; add or generate it, because wrong programs could pass without it"
-        );
+        return Err(Error::Refused(unread::missing_inputs(&lone_answers)));
     }
     let lone_answers = some_of(tree.below("data/sample/").filter(lacks_input));
     if !lone_answers.is_empty() {
         warnings.push(format!("these answers have no input and are not used: {lone_answers}"));
     }
     Ok(cases)
-}
-
-/// Whether an editor has added an extension to a case's file. Next to the real file, it's only a copy.
-fn is_misnamed(tree: &Tree, path: &str) -> bool {
-    let (meant, added) = split_extension(path);
-    matches!(added, "txt" | "rtf") && matches!(split_extension(meant).1, "in" | "ans") && !tree.has(meant)
 }
 
 /// By the index of a sample, the text of its `.out`, which submitters see in place of its `.ans`.

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use judge_relay_judging::problem::UploadOptions;
+
 use super::Kind;
 use crate::draft::Stated;
 use crate::tree::Tree;
@@ -59,12 +61,12 @@ impl Ini {
         Ok(())
     }
 
-    /// Takes out the time limit. That of `problem.yaml` comes first, and `.timelimit` last.
+    /// Takes out the time limit. Tools disagree about which file counts, so the files have to agree.
     pub fn take_time(
         &mut self,
         tree: &Tree,
         of_yaml: Option<Stated>,
-        warnings: &mut Vec<String>,
+        given: &UploadOptions,
     ) -> Result<Option<Stated>, Error> {
         let mut all = Vec::from_iter(of_yaml);
         all.extend(self.0.remove("timelimit").map(|text| Stated { place: format!("{INI}: timelimit"), text }));
@@ -75,10 +77,14 @@ impl Ini {
         all.extend((!text.is_empty()).then(|| Stated { place: ".timelimit".to_owned(), text }));
         let mut all = all.into_iter();
         let Some(first) = all.next() else { return Ok(None) };
-        for other in all.filter(|other| other.text.parse::<f64>().ok() != first.text.parse().ok()) {
-            warnings.push(format!("{} is not used, because {} states another limit", other.place, first.place));
+        match all.find(|other| other.text.parse::<f64>().ok() != first.text.parse().ok()) {
+            Some(other) if given.time_limit_ms.is_none() => refuse!(
+                "{} and {} state different time limits; make them agree, or give the option time_limit_ms",
+                first.place,
+                other.place
+            ),
+            _ => Ok(Some(first)),
         }
-        Ok(Some(first))
     }
 
     /// The keys that nothing has taken out, and that may be meant to change a verdict.

@@ -44,8 +44,10 @@ const HARMLESS_KEYS: &str = "author credits embargo_until keywords license right
 const HARMLESS_LIMITS: &str = "time_safety_margin";
 
 /// A misspelling of one of these, or one of them in the wrong file, changes verdicts or scores.
-const JUDGING_KEYS: &str = "accept_score grader_flags limits max_score memory memory_limit output_validator_args \
-                            output_validator_flags require_pass score_aggregation validation validator_flags";
+const JUDGING_KEYS: &str = "accept_score case_sensitive float_absolute_tolerance float_relative_tolerance \
+                            float_tolerance grader_flags limits max_score memory memory_limit output_limit \
+                            output_validator_args output_validator_flags problem_format_version require_pass \
+                            score_aggregation space_change_sensitive validation validator_args validator_flags";
 
 /// What `problem.yaml` says about the kind of problem.
 #[derive(Clone, Copy, Default)]
@@ -80,7 +82,7 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         let place = format!("problem.yaml: limits.{key}");
         Ok::<_, Error>(limits.text(key)?.map(|text| Stated { place, text }))
     };
-    let time = ini.take_time(tree, stated("time_limit")?, warnings)?;
+    let time = ini.take_time(tree, stated("time_limit")?, context.given)?;
     let memory = stated("memory")?;
     let output = stated("output")?;
     let passes = passes(&mut limits, kind)?;
@@ -88,12 +90,13 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     let time_rule = Some(time_rule(&mut limits, kind, &mut unknown, warnings));
     let name = name(&mut settings);
     let mut arguments = settings.words("validator_flags")?.unwrap_or_default();
+    check_old_validator_key(&settings, &arguments)?;
     unknown.extend(scoring::check_problem_keys(&mut settings)?);
     unknown.extend(settings.finish(&UNSUPPORTED_KEYS, HARMLESS_KEYS)?);
     unknown.extend(limits.finish(&[], HARMLESS_LIMITS)?);
     let cases = cases::read(tree, kind.is_interactive, warnings)?;
     let of_cases = cases::arguments(tree, &cases, kind, &mut unknown, warnings)?;
-    let has_time_limit = time.is_some() || context.options.time_limit_ms.is_some();
+    let has_time_limit = time.is_some() || context.given.time_limit_ms.is_some();
     unknown_keys::report(&unknown, JUDGING_KEYS, has_time_limit, warnings)?;
     let Scored { cases, places, groups, folders, checker_points } = if kind.is_scored
         && context.options.points.is_none()
@@ -151,7 +154,7 @@ struct Scored {
     checker_points: Option<CheckerPoints>,
 }
 
-/// Takes flat groups if they give the same score as the format's graders, because older judgers know those.
+/// Takes flat groups if they give the same score as the format's graders.
 fn scored(
     tree: &Tree,
     cases: Vec<Case>,
@@ -167,6 +170,18 @@ fn scored(
     let Merged { cases, places } = repeats::merge(tree, cases, arguments, members, context.bounds)?;
     groups.iter_mut().flat_map(|group| &mut group.cases).for_each(|case| *case = places[*case]);
     Ok(Scored { cases, places, groups, folders: None, checker_points })
+}
+
+/// Packages from before `validator_flags` have the comparison's arguments in the key `validator`.
+fn check_old_validator_key(settings: &Settings, arguments: &[String]) -> Result<(), Error> {
+    match settings.fields.get("validator") {
+        Some(Yaml::Text { text, .. })
+            if arguments.is_empty() && (text.contains("_tolerance") || text.contains("_sensitive")) =>
+        {
+            refuse!("problem.yaml: validator isn't read; move its arguments to validator_flags")
+        }
+        _ => Ok(()),
+    }
 }
 
 fn passes(limits: &mut Settings, kind: Kind) -> Result<Option<u32>, Error> {

@@ -166,7 +166,7 @@ fn solutions(tree: &Tree) -> Result<Vec<Candidate>, Error> {
             Label::Accepted if fails_somewhere => Label::Rejected,
             label => label,
         };
-        Candidate::Labelled { name, label, source: Source::at(path), language: None }
+        Candidate::labelled(name, label, Source::at(path))
     };
     Ok(listed.into_iter().map(candidate).collect())
 }

@@ -6,8 +6,8 @@ mod published;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use judge_relay_judging::problem::scoring::{GroupRule, Points};
-use judge_relay_judging::problem::{Convention, Label, UploadOptions};
+use judge_relay_judging::problem::scoring::{GroupRule, Points, ScoreMode};
+use judge_relay_judging::problem::{Convention, Label};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -17,7 +17,7 @@ use crate::groups::{self, StatedGroup, Worth};
 use crate::judging::{Jury, Way};
 use crate::programs;
 use crate::tree::{Tree, split_folder, stem_of};
-use crate::{Error, refuse, some_of, unsupported};
+use crate::{Context, Error, refuse, some_of, unsupported};
 
 pub const SETTINGS: &str = "problem.json";
 const JSON_BYTES_MAX: usize = 1 << 20;
@@ -54,7 +54,8 @@ pub fn is_marker(tree: &Tree, name: &str, path: &str) -> bool {
     name == SETTINGS && (tree.head(path).contains("\"task_type\"") || authors::is_in(tree, split_folder(path).0))
 }
 
-pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) -> Result<Draft, Error> {
+pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Draft, Error> {
+    let options = context.options;
     tree.check_links(|path| {
         ["checker", "grader", "graders", "subtasks", "tests"].contains(&path.split('/').next().unwrap_or(path))
     })?;
@@ -79,12 +80,10 @@ pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) ->
         );
     }
     // This has been the IOI's rule since 2017, so tasks rarely state it.
-    let score_mode = settings.score_mode.as_deref().unwrap_or("max_subtask");
-    if score_mode != "max" && subtasks.iter().filter(|subtask| subtask.score > Points::default()).count() > 1 {
-        warnings.push(cms::score_mode_warning(SETTINGS, score_mode));
-    }
+    let score_mode =
+        cms::score_mode(SETTINGS, settings.score_mode.as_deref(), context.given)?.or(Some(ScoreMode::MaxSubtask));
     let time = settings.time_limit.map(|seconds| stated("time_limit", seconds));
-    Ok(Draft { time, defines_eval: true, ..draft })
+    Ok(Draft { time, score_mode, defines_eval: true, ..draft })
 }
 
 fn stated(key: &str, number: f64) -> Stated {

@@ -121,7 +121,7 @@ fn solutions(tree: &Tree) -> Vec<Candidate> {
     let candidate = |path: &str| {
         let (verdict, _) = path["solutions/".len()..].split_once('/')?;
         let label = super::label_of(verdict);
-        Some(Candidate::Labelled { name: path.to_owned(), label, source: Source::at(path), language: None })
+        Some(Candidate::labelled(path.to_owned(), label, Source::at(path)))
     };
     tree.below("solutions/").filter(|path| programs::is_source(path)).filter_map(candidate).collect()
 }

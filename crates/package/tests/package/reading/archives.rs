@@ -1,7 +1,7 @@
 //! Archives as people make them, links, damage and zip bombs.
 
 use judge_relay_judging::problem::{FileHash, UploadOptions};
-use judge_relay_package::{Bounds, Error, Input};
+use judge_relay_package::{Bounds, Destination, Error, Input};
 use rawzip::extra_fields::ExtraFieldId;
 use serde_json::json;
 
@@ -58,7 +58,7 @@ fn every_way_to_pack_a_problem_gives_the_same_definition() {
         ];
         let expected = read(plain).definition;
         for (number, files) in variants.iter().enumerate() {
-            assert_eq!(read_both(files, json!({})).unwrap().definition, expected, "variant {number}");
+            assert_eq!(read_both(files, json!({"encoding": "gbk"})).unwrap().definition, expected, "variant {number}");
         }
     }
     assert_eq!(read("@e\u{301}.in\n@\u{e9}.out\n").definition.cases, ["é"]);
@@ -67,7 +67,7 @@ fn every_way_to_pack_a_problem_gives_the_same_definition() {
 #[test]
 fn the_second_byte_of_a_chinese_character_is_no_backslash() {
     let files = files_of(b"@top\\\xd5\x5c.in\n@top\\\xd5\x5c.out\n");
-    assert_eq!(read_both(&files, json!({})).unwrap().definition.cases, ["誠"]);
+    assert_eq!(read_both(&files, json!({"encoding": "gbk"})).unwrap().definition.cases, ["誠"]);
 }
 
 #[test]
@@ -154,17 +154,29 @@ fn too_much_data_is_refused() {
 }
 
 #[test]
+fn a_local_zip_has_the_same_size_limit_as_a_sent_one() {
+    let zip = zip(&files_of(b"@1.in\n1\n@1.out\n1\n@notes.txt\nnot used\n"));
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, &zip).unwrap();
+    let read_up_to = |packed_bytes| {
+        let (input, bounds) = (Input::Local(file.path().into()), Bounds { packed_bytes, ..Bounds::default() });
+        judge_relay_package::read(input, &UploadOptions::default(), &bounds, &Destination::default())
+    };
+    read_up_to(zip.len() as u64).unwrap();
+    let error = read_up_to(zip.len() as u64 - 1).unwrap_err();
+    assert!(matches!(&error, Error::TooLarge(message) if message.contains("upload the folder")), "{error:?}");
+}
+
+#[test]
 fn other_encodings_are_converted_or_named() {
     let packed = |answer: &[u8]| {
         let files = vec![(b"data/secret/1.in".to_vec(), Vec::new()), (b"data/secret/1.ans".to_vec(), answer.to_vec())];
         read_both(&files, json!({"time_limit_ms": 1000})).unwrap()
     };
     let marked = "\u{feff}测😀\r\n";
-    let encoded: [Vec<u8>; 4] = [
+    let encoded: [Vec<u8>; 2] = [
         marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
         marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
-        marked.chars().flat_map(|c| u32::from(c).to_le_bytes()).collect(),
-        marked.chars().flat_map(|c| u32::from(c).to_be_bytes()).collect(),
     ];
     for bytes in encoded {
         assert_eq!(data_text(&packed(&bytes)), "@1.in\n@1.out\n测😀\n");
@@ -202,7 +214,7 @@ fn a_valid_unicode_path_replaces_the_name() {
         let descriptor = config.wrap(&mut entry).finish().unwrap().1;
         entry.finish(descriptor).unwrap();
         zip.finish().unwrap();
-        assert_eq!(judge_relay_package::Archive::entries(file.path()).unwrap(), [expected]);
+        assert_eq!(judge_relay_package::Archive::entries(file.path(), None).unwrap(), [expected]);
     }
 }
 
@@ -211,7 +223,7 @@ fn a_students_archive_is_read_up_to_its_limit() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::File::create(folder.path().join("large")).unwrap().set_len(32 << 20).unwrap();
     std::fs::write(folder.path().join("small"), "1").unwrap();
-    let mut archive = judge_relay_package::Archive::open(folder.path()).unwrap();
+    let mut archive = judge_relay_package::Archive::open(folder.path(), None).unwrap();
     assert!(archive.read("large", 1).is_err(), "a file that is refused counts for nothing");
     for _ in 0..8 {
         assert!(archive.read("large", usize::MAX).is_ok());
@@ -226,7 +238,7 @@ fn a_download_is_unpacked_only_into_its_folder() {
         let zip = folder.path().join("all.zip");
         let files = files.iter().map(|(path, text)| (path.as_bytes().to_vec(), text.as_bytes().to_vec())).collect();
         std::fs::write(&zip, super::zip(&files)).unwrap();
-        let unpacked = judge_relay_package::unpack(Input::Local(zip), &folder.path().join("files"), 4, |_| 3, |_| None);
+        let unpacked = judge_relay_package::unpack(Input::Local(zip), &folder.path().join("files"), 4, |_| 3, None);
         unpacked.map(|()| folder).map_err(|error| error.to_string())
     };
     let folder = unpack(&[(". Ann/a.py", "1"), (". Ann/a.PY", "2"), ("bob\\a.py", "34")]).unwrap();
@@ -244,6 +256,6 @@ fn a_download_is_unpacked_only_into_its_folder() {
     let zip = folder.path().join("all.zip");
     std::fs::write(&zip, bytes).unwrap();
     let refused =
-        judge_relay_package::unpack(Input::Local(zip), &folder.path().join("files"), 4, |_| 3, |_| None).unwrap_err();
+        judge_relay_package::unpack(Input::Local(zip), &folder.path().join("files"), 4, |_| 3, None).unwrap_err();
     assert!(refused.to_string().contains("leaves its folder") && !folder.path().join("a.py").exists());
 }

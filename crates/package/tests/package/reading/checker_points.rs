@@ -4,11 +4,10 @@ use judge_relay_judging::problem::CheckerPoints;
 use judge_relay_package::Package;
 use serde_json::json;
 
-use super::{assert_refused, assert_warns, cases, groups, read, read_after, read_for, read_with};
+use super::{assert_refused, assert_warns, cases, groups, read, read_after, read_for_heng, read_with};
 
 const POLYGON: &str = include_str!("../../../../../fuzz/corpus/package/polygon");
 const ICPC: &str = include_str!("../../../../../fuzz/corpus/package/test-groups");
-const OLDER_JUDGER: &str = "icpc,jobs,testlib,named_files,scores";
 
 #[test]
 fn each_format_has_its_unit() {
@@ -53,12 +52,12 @@ fn quitp_needs_a_unit_and_a_worth() {
 }
 
 #[test]
-fn a_plain_checker_needs_nothing_new() {
-    let older = read_for(OLDER_JUDGER, POLYGON, json!({}));
-    assert_eq!(older.definition.checker_points, None);
-    assert_eq!(read_after(&older, POLYGON, json!({})).definition.checker_points, Some(CheckerPoints::Points));
+fn a_plain_checker_needs_no_judger() {
+    let for_heng = read_for_heng(POLYGON, json!({}));
+    assert_eq!(for_heng.definition.checker_points, None);
+    assert_eq!(read_after(&for_heng, POLYGON, json!({})).definition.checker_points, Some(CheckerPoints::Points));
     let in_header = format!("{ICPC}@output_validator/v.c\n#include \"v.h\"\n@output_validator/v.h\nf(\"score.txt\")");
-    assert_eq!(read_for(OLDER_JUDGER, &in_header, json!({})).definition.checker_points, Some(CheckerPoints::Icpc));
+    assert_eq!(read_for_heng(&in_header, json!({})).definition.checker_points, Some(CheckerPoints::Icpc));
 }
 
 #[test]
@@ -87,14 +86,14 @@ fn pass_fail_groups_expect_no_points() {
     assert_eq!(marked(read(&files)), ["secret/a"]);
     assert_eq!(marked(read(&files.replace("sum", "min"))), ["secret/a"]);
     assert!(marked(read_with(&files, json!({"checker_points": "icpc"}))).is_empty());
-    assert!(marked(read_for(OLDER_JUDGER, &files, json!({}))).is_empty());
+    assert!(marked(read_for_heng(&files, json!({}))).is_empty());
 }
 
 #[test]
-fn an_unused_helper_needs_nothing_new() {
+fn an_unused_helper_needs_no_judger() {
     let header = "@output_validator/v.h\nvoid accept_with_score(double n) { report(\"score.txt\", n); }\n";
     for (call, expected) in [("accept()", None), ("accept_with_score(1)", Some(CheckerPoints::Icpc))] {
         let files = format!("{ICPC}{header}@output_validator/v.c\n#include \"v.h\"\n{call};");
-        assert_eq!(read_for(OLDER_JUDGER, &files, json!({})).definition.checker_points, expected);
+        assert_eq!(read_for_heng(&files, json!({})).definition.checker_points, expected);
     }
 }

@@ -1,5 +1,6 @@
 //! Tasks of CMS.
 
+use judge_relay_judging::problem::scoring::ScoreMode;
 use judge_relay_judging::problem::{Convention, Judging, Limits};
 use serde_json::json;
 
@@ -95,9 +96,25 @@ fn refusals_name_their_cause() {
 }
 
 #[test]
-fn another_score_mode_gets_a_warning() {
-    let with_mode = |mode| read(&FILES.replace("title: Add", &format!("score_mode: {mode}")));
-    assert_warns(&with_mode("max_subtask"), "score_mode max_subtask is not followed");
-    assert_warns(&with_mode("max_tokened_last"), "is not followed");
-    assert_eq!(with_mode("max").warnings, read(FILES).warnings);
+fn the_score_mode_is_followed_or_rejected() {
+    let with_mode = |mode| FILES.replace("title: Add", &format!("score_mode: {mode}"));
+    for (files, options, expected) in [
+        (FILES.to_owned(), json!({}), ScoreMode::Max),
+        (FILES.to_owned(), json!({"score_mode": "max_subtask"}), ScoreMode::MaxSubtask),
+        (with_mode("max"), json!({}), ScoreMode::Max),
+        (with_mode("max_subtask"), json!({}), ScoreMode::MaxSubtask),
+        (with_mode("max_subtask"), json!({"score_mode": "max"}), ScoreMode::Max),
+        (with_mode("max_tokened_last"), json!({"score_mode": "max"}), ScoreMode::Max),
+    ] {
+        let package = read_with(&files, options);
+        assert_eq!((package.details.score_mode, package.warnings), (expected, read(FILES).warnings));
+    }
+    assert_refused(&with_mode("max_tokened_last"), json!({}), "score_mode max_tokened_last isn't supported");
+}
+
+#[test]
+fn only_a_sum_of_groups_can_be_combined() {
+    let graders = include_str!("../../../../../fuzz/corpus/package/graders");
+    assert_refused(graders, json!({"score_mode": "max_subtask"}), "graders combine them");
+    assert!(read_with(graders, json!({"score_mode": "max"})).definition.folders.is_some());
 }

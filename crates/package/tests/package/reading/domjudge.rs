@@ -3,7 +3,7 @@
 use judge_relay_judging::problem::Judging;
 use serde_json::json;
 
-use super::{assert_no_warning, assert_refused, assert_warns, jury_source, read};
+use super::{assert_refused, assert_warns, jury_source, read};
 
 fn package(ini: &str) -> String {
     format!("@data/secret/1.in\n@data/secret/1.ans\n@domjudge-problem.ini\n{ini}\n")
@@ -28,8 +28,8 @@ fn what_is_not_used_is_named() {
         assert_refused(&package(ini), json!({}), expected);
     }
     assert_warns(&read(&package("color: red")), "line 1 is not read");
-    assert_warns(&read(&package("timelimit=3\n@.timelimit\n4")), ".timelimit is not used");
-    assert_no_warning(&read(&package("timelimit=3\n@.timelimit\n3.0")), "not used");
+    assert_refused(&package("timelimit=3\n@.timelimit\n4"), json!({}), "state different time limits");
+    assert_eq!(read(&package("timelimit=3\n@.timelimit\n3.0")).definition.limits.time_ms, 3000);
     assert_refused(&package("timelimit=61"), json!({}), "must be a number of seconds");
 }
 

@@ -3,7 +3,7 @@
 use judge_relay_judging::problem::{Convention, Limits};
 use serde_json::json;
 
-use super::{assert_refused, assert_warns, cases, data_text, groups, read, read_for, read_with};
+use super::{assert_refused, assert_warns, cases, data_text, groups, read, read_for_heng, read_with};
 
 const FILES: &str = include_str!("../../../../../fuzz/corpus/package/hydro");
 
@@ -28,7 +28,7 @@ fn names_of_files_imply_the_subtasks() {
     assert_eq!(groups(&read(&files("1 2 extra"))), ["1 100 each [0, 1] []"]);
     assert_eq!(groups(&read(&files("1 2 3"))), ["1/1 33 all [0] []", "1/2 33 all [1] []", "1/3 34 all [2] []"]);
     assert_eq!(groups(&read(&files("a2-1 a2_2 a10-1"))), ["2 50 all [0, 1] []", "10 50 all [2] []"]);
-    assert!(read_for("", &files("1 2"), json!({})).definition.groups.is_empty());
+    assert!(read_for_heng(&files("1 2"), json!({})).definition.groups.is_empty());
     let bare = read(&format!("@problem.yaml\ntitle: A\n{}", cases("testdata/1")));
     assert_eq!(bare.definition.limits, Limits { time_ms: 1000, memory_mib: 256, output_mib: 64 });
 }
@@ -68,7 +68,7 @@ fn a_checker_that_needs_hydro_is_rejected() {
         let settings = format!("@config.yaml\n{kind}\nchecker: c.cc\ninteractor: c.cc\njudge_extra_files: [{extra}]\n");
         format!("{}{settings}@c.cc\n{source}\n@list.txt\n@own.h\n@reads.h\nopen(\"user_code\");\n", cases("1"))
     };
-    let [testlib, kattis] = ["checker_type: testlib", "checker_type: kattis"];
+    let [testlib, kattis] = ["type: default\nchecker_type: testlib", "type: default\nchecker_type: kattis"];
     for (kind, extra, source, expected) in [
         (testlib, "list.txt", "", "running checker (list.txt)"),
         ("type: interactive", "list.txt", "", "running checker (list.txt)"),

@@ -28,11 +28,12 @@ fn cases_are_samples_then_secrets_in_lexicographic_order() {
 }
 
 #[test]
-fn the_time_limit_comes_from_the_first_place_that_has_one() {
-    let places = ["limits: {time_limit: 0.3}\n", "@domjudge-problem.ini\ntimelimit = '4' ; s\n", "@.timelimit\n1.5\n"];
-    let time = |from: usize, fields| read_with(&package(&places[from..].concat()), fields).definition.limits.time_ms;
-    assert_eq!([0, 1, 2, 3].map(|from| time(from, json!({}))), [300, 4000, 1500, 2000]);
-    assert_eq!(time(0, json!({"time_limit_ms": 700})), 700);
+fn the_time_limit_comes_from_any_place_that_has_one() {
+    let places =
+        ["limits: {time_limit: 0.3}\n", "@domjudge-problem.ini\ntimelimit = '4' ; s\n", "@.timelimit\n1.5\n", ""];
+    let time = |files: &str, fields| read_with(&package(files), fields).definition.limits.time_ms;
+    assert_eq!(places.map(|place| time(place, json!({}))), [300, 4000, 1500, 2000]);
+    assert_eq!(time(&places.concat(), json!({"time_limit_ms": 700})), 700);
     let limits = read_with(&package("limits: {memory: 4096, output: 16}"), json!({"memory_limit_mib": 64}));
     assert_eq!(limits.definition.limits, Limits { time_ms: 2000, memory_mib: 64, output_mib: 16 });
 }
@@ -150,7 +151,7 @@ fn solutions_that_cannot_be_judged_are_listed_with_the_reason() {
         "accepted/two/b.py\n",
         "brute_force/slow.java\nclass Main {} // not the class slower\n",
         "slow_accepted/a.c\n",
-        "submissions.yaml\naccepted/a.c:\n  permitted: [AC, TLE]\n",
+        "submissions.yaml\naccepted/a.c:\n  message: close\n",
     ];
     let definition = read(&package(&solutions.map(|one| format!("@submissions/{one}")).concat())).definition;
     let judged: Vec<_> = definition.solutions.iter().map(|one| (&one.path, one.label, &one.program.options)).collect();
@@ -194,8 +195,8 @@ fn a_solution_may_be_a_folder() {
     for (files, reason) in skipped {
         assert!(read(&folder(files)).definition.skipped_solutions[0].reason.contains(reason), "{reason}");
     }
-    let older = super::read_for("icpc,jobs", &folder(&["main.py", "a.py"]), json!({})).definition;
-    assert!(older.solutions.is_empty() && older.skipped_solutions[0].reason.contains("upload again"));
+    let for_heng = super::read_for_heng(&folder(&["main.py", "a.py"]), json!({})).definition;
+    assert!(for_heng.solutions.is_empty() && for_heng.skipped_solutions[0].reason.contains("upload again"));
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! How the folder `include` and a problem's languages are read.
 
-use judge_relay_judging::job::{Feature, Features};
 use judge_relay_judging::problem::FileHash;
 use serde_json::json;
 
@@ -47,21 +46,9 @@ fn pairs_include_files_for_every_language() {
 }
 
 #[test]
-fn jars_need_a_judge_that_uses_them() {
-    let mut older = Features::all();
-    older.0.retain(|name| name != Feature::Jars.as_str());
-    let plain = read(FILES).definition;
-    assert_eq!(older.missing_for(&plain), None);
-    assert!(!json!(plain).to_string().contains("needs_class_path"));
-
-    let mut definition = read(&format!("{FILES}@include/java/lib/unit (1).jar\nPK\r\n")).definition;
-    let java = definition.included.get_mut("java").unwrap();
-    assert_eq!(java.files["lib/unit (1).jar"], FileHash::of(b"PK\r\n"));
-    assert_eq!(json!(java)["needs_class_path"], true);
-    // 0.6.0 has stored its versions without the mark. Their jobs get it too.
-    java.needs_class_path = false;
-    assert!(java.map(|_, hash| *hash).needs_class_path);
-    assert_eq!(older.missing_for(&definition), Some(Feature::Jars));
+fn jars_are_included_as_they_are() {
+    let definition = read(&format!("{FILES}@include/java/lib/unit (1).jar\nPK\r\n")).definition;
+    assert_eq!(definition.included["java"].files["lib/unit (1).jar"], FileHash::of(b"PK\r\n"));
 
     assert_refused(&format!("{}@include/kotlin/unit.jar\n", cases("1")), json!({}), "port those for kotlin");
 }

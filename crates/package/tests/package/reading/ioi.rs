@@ -1,5 +1,6 @@
 //! IOI tasks in both layouts, its testlib.h, and managers.
 
+use judge_relay_judging::problem::scoring::ScoreMode;
 use judge_relay_judging::problem::{Convention, Definition, Judging, Label};
 use serde_json::json;
 
@@ -49,10 +50,11 @@ fn the_authors_settings_choose_checker_and_drivers() {
 }
 
 #[test]
-fn only_several_subtasks_get_the_score_warning() {
-    assert_warns(&read(TASK), "best submission");
-    assert_no_warning(&read(&TASK.replace("\"score\": 30", "\"score\": 0")), "best submission");
-    assert_no_warning(&read(&TASK.replace("\"code\"", "\"score_mode\": \"max\", \"code\"")), "best submission");
+fn the_best_subtasks_add_up_unless_the_task_says_otherwise() {
+    let with_mode = |mode| TASK.replace("\"code\"", &format!("\"score_mode\": \"{mode}\", \"code\""));
+    assert_eq!([TASK, AUTHORS].map(|task| read(task).details.score_mode), [ScoreMode::MaxSubtask; 2]);
+    assert_eq!(read(&with_mode("max")).details.score_mode, ScoreMode::Max);
+    assert_refused(&with_mode("max_tokened_last"), json!({}), "isn't supported");
 }
 
 #[test]

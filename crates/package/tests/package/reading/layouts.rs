@@ -19,6 +19,8 @@ fn unread_files_refuse_unless_options_say_how_to_judge() {
         ("spj_cpp.cpp", ""),
         ("check.dpr", ""),
         ("interactor.py", ""),
+        ("talk.cpp", "registerInteraction(argc, argv);"),
+        ("checker/main.py", ""),
         ("grader.cpp", ""),
     ] {
         let files = format!("{pair}@{name}\n{content}\n");
@@ -51,6 +53,9 @@ fn a_package_names_what_it_leaves() {
     let package = format!("{bare}@problem.yaml\nlimits: {{output: 256}}\n");
     assert_eq!(read(&package).definition.limits.output_mib, 128);
     assert_warns(&read(&format!("{package}{}", cases("data/more/1"))), "does not use them: data/more/1.in");
+    assert_refused(&format!("@problem.yaml\n{}", cases("data/sample/1 data/Secret/1")), json!({}), "data/Secret/1.in");
+    assert_refused(&format!("{package}@data/secret/in2.txt\n@data/secret/out2.txt\n"), json!({}), "like secret cases");
+    read(&format!("{package}{}@data/secret/2-in.desc\n@data/secret/2-out.desc\n", cases("data/secret/2-in")));
     assert_refused(&format!("{package}@executables/compare/run\n"), json!({}), "executables/compare/run");
     for (name, content) in [("check", "#!/usr/bin/env bash"), ("checker/main.cpp", "")] {
         assert_warns(&read(&format!("{package}@{name}\n{content}")), &format!("not used: {name}"));

@@ -56,6 +56,9 @@ fn unread_settings_are_rejected_unless_they_are_leftovers() {
         ("@init.yml\n".to_owned(), "settings of DMOJ"),
         ("@Output_Validator/v.py\n".to_owned(), "these folders are not read: Output_Validator"),
         ("@data/secret/2.in.txt\n@data/secret/2.ans.txt\n".to_owned(), "must end in .in or .ans"),
+        ("@data/secret/2.in.xz\n@data/secret/2.ans.xz\n".to_owned(), "rename or unpack"),
+        ("@problem.yaml\nfloat_tolerance: 1e-6\n".to_owned(), "float_tolerance would have no effect"),
+        ("@problem.yaml\nvalidator: float_tolerance 1e-6\n".to_owned(), "move its arguments to validator_flags"),
         ("@data/secret/2.ans\n".to_owned(), "the input is missing for data/secret/2.ans"),
         ("@problem.yaml\nvalidator_flag: a\n".to_owned(), "validator_flag would have no effect"),
         ("@problem.yaml\ntime_limit: 3\n".to_owned(), "time_limit would have no effect"),
@@ -71,6 +74,7 @@ fn unread_settings_are_rejected_unless_they_are_leftovers() {
         (format!("@problem.yaml\n@problem.yml\n{SMALL}"), "problem.yml is not read, because problem.yaml is beside"),
         ("@domjudge-problem.ini\n@old/domjudge-problem.ini\n".to_owned(), "in the wrong folder"),
         ("@data/generator.bash\ngrader_flags: min\n".to_owned(), "generator.bash has settings"),
+        ("@problem.yaml\nvalidator: default\n".to_owned(), "no effect: problem.yaml: validator"),
         ("@timelimit.txt\n3\n".to_owned(), "name it .timelimit"),
         ("@Submissions/accepted/a.py\n".to_owned(), "these folders are not read: Submissions"),
         ("@data/sample/2.ans\n@data/secret/1.in.txt\n".to_owned(), "have no input"),
@@ -85,6 +89,8 @@ fn unread_settings_are_rejected_unless_they_are_leftovers() {
     assert_refused(&hydro.replace("output:", "outptu:"), json!({}), "subtasks[0].cases[0].outptu would have no effect");
     assert_refused(&hydro.replace("time:", "Time:"), json!({}), "subtasks[0].Time would have no effect");
     assert_refused(&format!("{hydro}@include/cpp/main.cpp\n"), json!({}), "include/ isn't used");
+    assert_refused(&format!("{hydro}interactor: talk.cc\n"), json!({}), "interactor needs a type");
+    assert_warns(&read(&format!("{hydro}interactor: talk.cc\ntype: default\n")), "no effect: config.yaml: interactor");
     let cms = "@input/input0.txt\n@output/output0.txt\n@task.yaml\nn_input: 1\n";
     assert_refused(&format!("{cms}@gen/GEN\n# st: 30\n1\n"), json!({}), "gen/GEN: line 1 is only a comment");
     assert_warns(&read(&format!("{cms}@gen/GEN\n# st 1\n#ST: 30\n1\n")), "gen/GEN: line 1 is only a comment");

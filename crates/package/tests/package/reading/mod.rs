@@ -6,6 +6,7 @@ mod cms;
 mod domjudge;
 mod download;
 mod encodings;
+mod expectations;
 mod hydro;
 mod icpc;
 mod icpc_scoring;
@@ -23,7 +24,6 @@ mod properties;
 
 use std::io::Read;
 
-use judge_relay_judging::job::Features;
 use judge_relay_judging::problem::UploadOptions;
 use judge_relay_package::{Bounds, Destination, Error, Input, Package};
 use serde_json::{Value, json};
@@ -102,9 +102,8 @@ fn marked_jury_source(package: &Package) -> String {
     String::from_utf8(content(package, package.definition.judging.jury_program().unwrap().program.source)).unwrap()
 }
 
-/// Reads the files for a judge with these features.
-fn read_for(features: &str, notation: &str, fields: Value) -> Package {
-    read_into(&Destination { features: Features::from_header(features), ..Destination::default() }, notation, fields)
+fn read_for_heng(notation: &str, fields: Value) -> Package {
+    read_into(&Destination { is_heng: true, ..Destination::default() }, notation, fields)
 }
 
 /// Reads the files as the version that follows `current`.

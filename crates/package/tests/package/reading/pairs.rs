@@ -3,23 +3,23 @@
 use std::fs;
 
 use judge_relay_judging::problem::{AfterInteractor, Convention, Definition, FileHash, Judging};
-use judge_relay_package::{Bounds, Input};
+use judge_relay_package::{Bounds, Input, Package};
 use serde_json::json;
 
 use super::properties::{files_of, uploaded, zip};
 use super::{
-    assert_refused, assert_warns, cases, data_text, folder, groups, jury_source, options, read, read_after, read_both,
-    read_for, read_with,
+    assert_refused, assert_warns, cases, data_text, folder, groups, jury_source, options, read, read_both,
+    read_for_heng, read_with,
 };
 
 const PAIR: &str = "@1.in\n@1.out\n";
 
 #[test]
 fn cases_are_in_natural_order_under_short_names() {
-    let package = read("@t/10.in\nc\n@t/10.ans\nC\n@t/2.in\nb\n@t/2.out\nB\n@t/01.in\n@t/01.out\n@t/3.out\n@std.cpp\n");
+    let package = read("@t/10.in\nc\n@t/10.ans\nC\n@t/2.in\nb\n@t/2.out\nB\n@t/01.in\n@t/01.out\n@t/a.out\n@std.cpp\n");
     assert_eq!(package.definition.cases, ["01", "2", "10"]);
     assert_eq!(data_text(&package), "@1.in\n@1.out\n@2.in\nb\n@2.out\nB\n@3.in\nc\n@3.out\nC\n");
-    assert_warns(&package, "not used: std.cpp, t/3.out");
+    assert_warns(&package, "not used: std.cpp, t/a.out");
     assert_warns(&package, "no time limit");
     let names = ["a2/9", "a2/10", "A10/1", "b", "b99999999999999999999999", "b100000000000000000000000"];
     assert_eq!(read(&names.map(|name| format!("@{name}.in\n@{name}.out\n")).concat()).definition.cases, names);
@@ -36,7 +36,7 @@ fn the_definition_keeps_its_json() {
     let package = read_with(files, fields);
     let stored = json!({
         "limits": {"time_ms": 500, "memory_mib": 32, "output_mib": 64},
-        "time_percent": {"java": 200, "python": 350},
+        "time_percent": {"c": 100, "java": 200, "python": 350},
         "policy": "fuse",
         "cases": ["1"],
         "data": package.definition.data,
@@ -54,7 +54,6 @@ fn the_definition_keeps_its_json() {
     });
     assert_eq!(json!(package.definition), stored);
     assert_eq!(serde_json::from_value::<Definition>(stored).unwrap(), package.definition);
-    assert_eq!(["python3", "JAVA", "c"].map(|language| package.definition.time_ms(language)), [1750, 1000, 500]);
     assert_eq!(package.warnings, [""; 0]);
 }
 
@@ -143,19 +142,17 @@ fn a_default_output_limit_grows_with_the_answers() {
 }
 
 #[test]
-fn testlib_is_the_default_where_the_judge_has_it() {
+fn testlib_is_the_default_for_the_judger() {
     let files = format!("{PAIR}@talk.cpp\n#include \"testlib.h\"\n");
-    let rules = |features, fields| {
-        let definition = read_for(features, &files, fields).definition;
-        (definition.judging.convention(), definition.after_interactor)
-    };
+    let rules = |package: Package| (package.definition.judging.convention(), package.definition.after_interactor);
     let talk = json!({"interactor": "talk.cpp"});
-    assert_eq!(rules("testlib", talk.clone()), (Convention::Testlib, Some(AfterInteractor::Comparison)));
-    assert_eq!(rules("icpc", talk.clone()), (Convention::Heng, None));
+    assert_eq!(rules(read_with(&files, talk.clone())), (Convention::Testlib, Some(AfterInteractor::Comparison)));
+    assert_eq!(rules(read_for_heng(&files, talk.clone())), (Convention::Heng, None));
     assert_warns(&read_with(&files, talk), "is compared with the answer");
     let ignoring = json!({"interactor": "talk.cpp", "ignore_interactor_file": true});
-    assert_eq!(rules("testlib", ignoring), (Convention::Testlib, None));
-    assert_eq!(rules("testlib", json!({"interactor": "talk.cpp", "convention": "heng"})), (Convention::Heng, None));
+    assert_eq!(rules(read_with(&files, ignoring)), (Convention::Testlib, None));
+    let chosen = json!({"interactor": "talk.cpp", "convention": "heng"});
+    assert_eq!(rules(read_with(&files, chosen)), (Convention::Heng, None));
 }
 
 #[test]
@@ -215,18 +212,13 @@ fn other_names_of_pairs() {
 }
 
 #[test]
-fn samples_come_first_under_a_new_id() {
+fn samples_come_first() {
     let files = cases("1 2 sample1");
-    let mut first = read(&cases("1"));
-    assert_eq!(read_after(&first, &files, json!({})).definition.cases, ["sample1", "1", "2"]);
+    assert_eq!(read(&files).definition.cases, ["sample1", "1", "2"]);
     let chosen = read_with(&files, json!({"samples": "2", "points": "10"}));
     assert_eq!(chosen.definition.cases, ["2", "1", "sample1"]);
     assert_eq!(groups(&chosen), ["sample 0 each [0] []", "tests 10 each [1, 2] []"]);
     assert!(data_text(&chosen).starts_with("@1.in\n2\n"));
-
-    first.details.has_samples_first = false;
-    let second = read_after(&first, &files, json!({}));
-    assert_eq!(read_after(&second, &files, json!({})).definition.cases, ["1", "2", "sample1"]);
     assert_eq!(read(&format!("{files}@config.yaml\ntime: 1s")).definition.cases, ["1", "2", "sample1"]);
 }
 
@@ -236,6 +228,21 @@ fn cases_named_in_two_ways() {
         read(&format!("{PAIR}@input2.txt\n@output2.txt\n@input.txt\n@output.txt\n@1\n@brute2\n@brute2.out\n"));
     assert_eq!(package.definition.cases, ["1", "input2"]);
     assert_warns(&package, "not used: 1, brute2, brute2.out, input.txt");
+}
+
+#[test]
+fn a_lost_case_or_driver_is_rejected() {
+    for (files, expected) in [
+        ("@2.out\n", "the input is missing for 2.out"),
+        ("@2.in.txt\n@2.ans.txt\n", "must end in .in or .ans"),
+        ("@big.in.gz\n@big.out.gz\n", "rename or unpack"),
+        ("@include/main.py\n", "wouldn't get include/main.py"),
+        ("@include/pyhton/main.py\n", "wouldn't get include/pyhton/main.py"),
+    ] {
+        assert_refused(&format!("{PAIR}{files}"), json!({"comparison": "icpc"}), expected);
+        assert_warns(&read_with(&format!("{PAIR}{files}"), json!({"layout": "pairs"})), expected);
+    }
+    read(&format!("{PAIR}@a.out\n@1.in.gz\n@include/testlib.h\n"));
 }
 
 #[test]

@@ -29,13 +29,9 @@ fn rejected(status: u16, text: &str) -> Answer {
 }
 
 /// Does this system error count?
-fn fails(model: &mut ControllerModel, submission: u128, problem: u128, is_checker: bool, second: f64) -> bool {
+fn fails(model: &mut ControllerModel, submission: u128, problem: u128, second: f64) -> bool {
     let (judge_id, problem) = (Uuid::from_u128(submission), Uuid::from_u128(problem));
-    model.system_error(
-        JudgeFailure { judge_id, submission: SubmissionId(judge_id), problem, is_checker, at: at(second) },
-        false,
-        3,
-    )
+    model.system_error(JudgeFailure { judge_id, submission: SubmissionId(judge_id), problem, at: at(second) }, false, 3)
 }
 
 fn report(known: usize, queued: usize, callbacks: usize, before: &SystemStatus, second: f64) -> SystemStatus {
@@ -57,7 +53,7 @@ fn watch(report: Option<&SystemStatus>, second: f64) -> Watch<'_> {
 fn a_state_ends_only_when_what_failed_succeeds() {
     let mut model = ControllerModel::default();
     for number in 1..=3 {
-        fails(&mut model, number, number, false, 0.0);
+        fails(&mut model, number, number, 0.0);
     }
     model.overdue(&watch(None, 0.0));
     model.checked(Some(down()), true, CHECKS, at(0.0));
@@ -126,22 +122,15 @@ fn slow_posts_are_fewer_and_get_longer_until_they_are_fast_again() {
 #[test]
 fn errors_of_one_problem_count_and_errors_of_several_do_not_even_if_others_succeed() {
     let mut model = ControllerModel::default();
-    assert!((0..500).all(|number| fails(&mut model, number, 1, true, 0.0)));
-    assert!(fails(&mut model, 501, 2, false, 1.0), "a broken checker is no evidence for another kind of error");
-    assert!(fails(&mut model, 502, 3, false, 2.0), "two submissions are too few");
+    assert!((0..500).all(|number| fails(&mut model, number, 1, 0.0)));
+    let mut model = ControllerModel::default();
+    assert!(fails(&mut model, 501, 2, 1.0));
+    assert!(fails(&mut model, 502, 3, 2.0), "two submissions are too few");
     model.verdict(at(3.0));
-    assert!(!fails(&mut model, 503, 3, false, 4.0));
+    assert!(!fails(&mut model, 503, 3, 4.0));
     assert_eq!(model.failures.to_refund, [501, 502].map(Uuid::from_u128));
     assert!(model.failures.are_widespread(at(63.0)) && model.state() == Availability::Available);
-    assert!(fails(&mut model, 504, 4, false, 65.0) && !model.failures.are_widespread(at(65.0)));
-}
-
-#[test]
-fn a_checker_that_problems_share_counts_against_them_and_blames_no_judger() {
-    let mut model = ControllerModel::default();
-    assert!((0..50).all(|number| fails(&mut model, number, number % 2, true, 0.0)));
-    assert!(!model.failures.are_widespread(at(0.0)) && model.failures.to_refund.is_empty());
-    assert_eq!(model.state(), Availability::Available);
+    assert!(fails(&mut model, 504, 4, 65.0) && !model.failures.are_widespread(at(65.0)));
 }
 
 fn checked(id: u128, version: Option<u128>) -> CheckedSubmission {
@@ -255,6 +244,36 @@ fn judger(before: &SystemStatus, id: &str, began: f64, running: usize, second: f
 }
 
 #[test]
+fn a_language_stays_listed_while_a_restarted_judger_tests_it() {
+    let next = |before: &SystemStatus, id: &str, works: &[&str], fails: &[&str]| {
+        let languages = ["c", "go", "java"].map(|name| {
+            let versions = Vec::from_iter(works.contains(&name).then_some(id));
+            json!({"name": name, "aliases": [], "versions": versions})
+        });
+        let failed: Vec<_> = fails.iter().map(|name| json!({"language": name})).collect();
+        let status = json!({
+            "kind": crate::judger_status::KIND, "start_id": id, "languages": languages,
+            "sandboxes": [{"name": "a", "slots": 4, "languages": works, "failed_languages": failed}],
+        });
+        before.with_judger(read_judger_status(status.to_string().as_bytes()).unwrap(), at(1.0), at(1.0))
+    };
+    let listed = |report: &SystemStatus| -> Vec<String> {
+        report.working_languages().map(|language| format!("{} {}", language.name, language.versions[0])).collect()
+    };
+    let first = next(&SystemStatus::default(), "old", &[], &[]);
+    assert!(listed(&first).is_empty() && first.is_testing_languages());
+    let tested = next(&first, "old", &["c", "java"], &["go"]);
+    assert!(!tested.is_testing_languages());
+
+    let restarted = next(&tested, "new", &[], &[]);
+    assert_eq!(listed(&restarted), ["c old", "java old"]);
+    assert!(restarted.is_testing_languages());
+    let halfway = next(&restarted, "new", &["c"], &[]);
+    assert_eq!(listed(&halfway), ["c new", "java old"]);
+    assert_eq!(listed(&next(&halfway, "new", &["c"], &["java"])), ["c new"]);
+}
+
+#[test]
 fn the_jobs_of_an_earlier_start_of_the_judger_are_lost() {
     let sent_before = |report: &SystemStatus| ControllerModel::default().lost(&watch(Some(report), 99.0)).sent_before;
     let first = judger(&judger(&SystemStatus::default(), "a", 1.0, 1, 5.0), "a", 1.5, 1, 6.0);
@@ -296,7 +315,9 @@ fn only_the_active_judger_reports() {
 #[test]
 fn two_judgers_at_once_are_noticed_and_make_no_job_lost_again_and_again() {
     let mut report = judger(&judger(&SystemStatus::default(), "a", 0.0, 1, 5.0), "b", 0.0, 0, 6.0);
-    let lost = ControllerModel::default().lost(&watch(Some(&report), 99.0));
+    let mut lost = ControllerModel::default().lost(&watch(Some(&report), 99.0));
+    // Once both are noticed, the list of one judger no longer proves that a job is missing.
+    lost.unanswered_before = None;
     for second in [7.0, 9.0] {
         report = judger(&judger(&report, "a", 0.0, 1, second), "b", 0.0, 0, second + 1.0);
         assert!(report.starts.are_concurrent(at(second + 1.0)));

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use judge_relay_judging::job::Features;
 use uuid::Uuid;
 
 use super::{Case, Kind};
@@ -114,7 +113,6 @@ impl Judge {
         let failing = |problem| FailingTransfer { missing: Missing(problem), error: String::new(), failing_ms: 0 };
         JudgerStatus {
             failing_transfers: self.stuck.iter().filter_map(|job| job.broken_problem).map(failing).collect(),
-            features: Features::all(),
             queued: self.queue.len() + self.stuck.len(),
             running: self.busy_slots,
             jobs: queued.chain(stuck).collect(),

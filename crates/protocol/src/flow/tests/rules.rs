@@ -39,7 +39,7 @@ fn send(flow: &mut Flow, number: usize) {
 /// The report at second 9 of a judger whose jobs have these states.
 fn judger(before: &SystemStatus, slots: usize, states: &[&str]) -> SystemStatus {
     let jobs: Vec<_> = states.iter().enumerate().map(|(job, state)| json!({"id": id(job).0, "state": state})).collect();
-    let status = json!({"features": ["jobs"], "queued": 1, "jobs": jobs, "sandboxes": [{"slots": slots}]});
+    let status = json!({"queued": 1, "jobs": jobs, "sandboxes": [{"slots": slots}]});
     before.with_judger(serde_json::from_value(status).unwrap(), at(9.0), at(9.0))
 }
 
@@ -248,7 +248,6 @@ fn only_delayed_jobs_count_under_their_lanes_cap() {
     let to_send = |lacked: &str, cap| {
         let job = |number, state| json!({"id": id(number).0, "state": state, "missing": Missing::named(lacked)});
         let status = json!({
-            "features": ["jobs"],
             "jobs": [job(0, "blocked"), job(1, "yielded")],
             "languages": [{"name": "working"}, {"name": "broken"}, {"name": "untested"}],
             "sandboxes": [{"slots": 4, "languages": ["working"], "failed_languages": [{"language": "broken"}]}],

@@ -8,6 +8,7 @@ use judge_relay_judging::problem::stored::{
 use judge_relay_judging::problem::{
     COMPILE_MS, Convention, Definition, FileHash, JURY_MS, Judging, JuryProgram, MIB, TIME_MS, case_files, icpc,
 };
+use judge_relay_judging::site_languages::SiteLanguages;
 use serde_json::{Value, json};
 
 use crate::callback_url::FILE_URL_BYTES_MAX;
@@ -23,7 +24,9 @@ pub fn build(
     let has_declaration = coding_declaration::applies_to(extension_of(&canonical_language(language)));
     let corrected = if has_declaration { coding_declaration::corrected(source) } else { None };
     let source = corrected.as_ref().unwrap_or(source);
-    let request = request(definition, (language, options, source), definition.time_ms(language), &url);
+    // Only our judger has a languages file.
+    let time_ms = SiteLanguages::default().time_ms(definition, language);
+    let request = request(definition, (language, options, source), time_ms, &url);
     let text = request.to_string();
     if text.len() > REQUEST_BYTES_MAX {
         // A rejudge may move a submission to a version with more cases.
@@ -38,9 +41,10 @@ pub fn build(
         .map_err(|problem| format!("the request is invalid: {problem}"))
 }
 
-/// What scheduling needs to know, for any language: the time is that of the largest factor.
+/// What scheduling needs to know, for any language: the time is that of the problem's largest factor. The site's
+/// factors need no allowance, because our judger's updates renew a job's deadline.
 pub fn facts(definition: &Definition) -> RequestFacts {
-    let times = definition.time_percent.keys().map(|language| definition.time_ms(language));
+    let times = definition.time_percent.keys().map(|language| SiteLanguages::default().time_ms(definition, language));
     let (judge_type, compilers) = match definition.judging {
         Judging::HengComparison | Judging::IcpcComparison { .. } | Judging::CmsComparison => (JudgeType::Normal, 1),
         Judging::Checker(_) => (JudgeType::Special, 2),

@@ -34,9 +34,14 @@ pub(super) fn kind_of(word: &str) -> Kind {
     Kind::User(verdict)
 }
 
-/// Did the problem's checker or interactor fail? Any other failure of a judger is a plain `SystemError`.
+/// Did the problem's checker or interactor fail? A failure of the judger itself is a plain `SystemError`.
 pub(super) fn is_of_checker(word: &str) -> bool {
-    word.starts_with("System") && word != "SystemError"
+    word.starts_with("System") && word != "SystemError" && !is_unsupported(word)
+}
+
+/// Does the program need something that the sandbox can't give it? Only our own judger reports this.
+pub(super) fn is_unsupported(word: &str) -> bool {
+    word == "SystemUnsupported"
 }
 
 /// The verdict of a case with this result; `None` if it was not run or the judge failed.

@@ -6,7 +6,7 @@ use judge_relay_judging::problem::scoring::Score;
 
 use super::super::super::Verdict;
 use super::super::json::{self, Value};
-use super::kinds::{Kind, is_of_checker, kind_of};
+use super::kinds::{Kind, is_of_checker, is_unsupported, kind_of};
 use super::sanitised::sanitise;
 use super::{WORD_CHARACTERS_MAX, storable};
 
@@ -44,6 +44,8 @@ pub struct JudgeReport {
     pub judge_failure: Option<String>,
     /// Does a case say that the problem's checker or interactor failed?
     pub checker_failed: bool,
+    /// The program needs something that the sandbox can't give it.
+    pub is_unsupported: bool,
     /// How many cases were reported.
     pub cases_reported: u32,
     /// The longest time of a case, milliseconds; none when no case has a time.
@@ -113,11 +115,13 @@ pub fn parse_finish(body: &[u8]) -> JudgeReport {
     let listed = cases.unwrap_or_default();
     let times = measured(listed, "time");
     let (failures, judge_failure) = failures(listed);
+    let kinds = || listed.iter().filter_map(|case| case.get("kind")?.as_str());
     JudgeReport {
         decision: decide(cases),
         failures,
         judge_failure,
-        checker_failed: listed.iter().filter_map(|case| case.get("kind")?.as_str()).any(is_of_checker),
+        checker_failed: kinds().any(is_of_checker),
+        is_unsupported: kinds().any(is_unsupported),
         cases_reported: u32::try_from(listed.len()).unwrap_or(u32::MAX),
         time_max_ms: times.clone().max(),
         time_total_ms: times.reduce(i64::saturating_add),
@@ -138,6 +142,7 @@ fn unreadable(error: &json::ParseError) -> JudgeReport {
         failures: Vec::new(),
         judge_failure: None,
         checker_failed: false,
+        is_unsupported: false,
         cases_reported: 0,
         time_max_ms: None,
         time_total_ms: None,

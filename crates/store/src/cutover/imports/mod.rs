@@ -15,6 +15,7 @@ use crate::audit::{self, Action};
 use crate::db::hidden_tenant::HiddenTenant;
 use crate::db::sql::{Sql, column, row, sql, sql_file};
 use crate::delivery::replaced_imports;
+use crate::operator::disqualifications;
 use crate::{Pool, StoreResult};
 
 /// Admits one batch or undo of a tenant at a time.
@@ -153,7 +154,9 @@ pub async fn import(
         })
         .await?;
     // Also for unchanged rows, so that a rerun completes an import that was killed here.
-    replaced_imports::replace_overtaken(&mut connection, tenant, &column(items, |item| &*item.external_id)).await?;
+    let external_ids = column(items, |item| &*item.external_id);
+    replaced_imports::replace_overtaken(&mut connection, tenant, &external_ids).await?;
+    disqualifications::exclude_imported(&mut connection, tenant, &external_ids).await?;
     Ok(decisions)
 }
 

@@ -28,13 +28,13 @@ with item as (
 
 added as (
     insert into submissions (
-        id, tenant, idempotency_key, body_hash, external_id, user_id, problem_id, contest_id, course_id, lane, state,
+        id, tenant, idempotency_key, external_id, user_id, problem_id, contest_id, course_id, lane, state,
         verdict, counted_verdict, verdict_generation, judged_at, time_max_ms, time_total_ms, memory_max_bytes,
         score, max_score, last_sequence, created_at, updated_at
     )
     select
-        -- No body has this hash, so a live submission with the key is refused.
-        id, {tenant}, key, decode(repeat('00', 32), 'hex'), external_id, user_id, problem_id, contest_id, course_id,
+        -- It has no content hash, so a live submission with the key is refused.
+        id, {tenant}, key, external_id, user_id, problem_id, contest_id, course_id,
         case when contest_id is null then 'default' else 'contest' end,
         state, verdict, verdict,
         case when state = 'judged' then 1 end,

@@ -1,4 +1,4 @@
-//! Finds the replicas of the releases that must be stopped before an upgrade: all before 0.11.0.
+//! Finds the replicas of the releases that must be stopped before an upgrade: all before 0.13.0.
 //!
 //! Every release writes its version and a heartbeat into `instances`. The query names only the columns of the first
 //! migration, so it works before the others.
@@ -14,7 +14,7 @@ use crate::db::sql::sql;
 pub async fn hosts(connection: &mut AsyncPgConnection) -> StoreResult<Vec<String>> {
     let statement = sql!(
         "select distinct hostname from instances
-         where version ~ '^0[.]([0-9]|10)[.]' and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < 6
+         where version ~ '^0[.]([0-9]|1[0-2])[.]' and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < 6
          order by hostname"
     );
     Ok(statement.load(connection).await?)
@@ -30,5 +30,5 @@ pub async fn refusal(connection: &mut AsyncPgConnection) -> StoreResult<Option<S
     if hosts.is_empty() {
         return Ok(None);
     }
-    Ok(Some(format!("a replica older than 0.11.0 runs on {}; stop it first, or update it to 0.11.0", hosts.join(", "))))
+    Ok(Some(format!("a replica older than 0.13.0 runs on {}; stop it first", hosts.join(", "))))
 }

@@ -16,7 +16,7 @@ use crate::db::transaction::Transaction;
 use crate::delivery::lifecycle::LifecycleRow;
 use crate::delivery::outbox::milliseconds;
 use crate::delivery::transitions::{self, Park};
-use crate::{OrUnknown, Pool, StoreError, StoreResult};
+use crate::{OrUnknown, Pool, StoreResult};
 
 /// A stream entry that asks for a judging.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,6 +56,8 @@ pub struct ToSend {
     pub definition: Option<String>,
     /// The details of that version as JSON, if it has any.
     pub details: Option<String>,
+    /// The `SiteLanguages` as JSON, once a judger has reported them.
+    pub site_languages: Option<String>,
     /// For a rejudge or its shadow: how long ago it was requested.
     pub rejudge_age_ms: Option<u64>,
     /// Whether it repeats an attempt whose sender died. That does not count against the attempt budget.
@@ -75,9 +77,10 @@ pub struct AttemptRules {
     pub deadlines: DeadlinePolicy,
 }
 
-/// Locks in the order of the ids, so that two batches cannot deadlock.
+/// Locks in the order of the ids, so that two batches cannot deadlock. A stronger lock would also wait for those who
+/// only refer to a submission, such as a grading that stores its hand-ins in another order.
 pub(super) fn lock_submissions(ids: &[Uuid]) -> Sql<'_> {
-    sql!("select s.id from submissions s where s.id = any({ids}) order by s.id for update", ids)
+    sql!("select s.id from submissions s where s.id = any({ids}) order by s.id for no key update", ids)
 }
 
 row! {
@@ -90,6 +93,7 @@ row! {
         definition: Option<String>,
         details: Option<String>,
         rejudge_age_ms: Option<i64>,
+        site_languages: Option<String>,
     }
 }
 
@@ -121,14 +125,6 @@ row! {
         judge_id: Uuid,
         state: OrUnknown<AttemptState>,
         stream_id: Option<String>,
-    }
-}
-
-row! {
-    /// An attempt that the fast path has started.
-    struct StartedRow {
-        judge_id: Uuid,
-        texts: Texts,
     }
 }
 
@@ -186,84 +182,24 @@ struct Plan {
 /// that the controller may have the job.
 pub async fn begin(pool: &Pool, requests: &[JudgingRequest], rules: &AttemptRules) -> StoreResult<Vec<Begun>> {
     let mut connection = pool.get().await?;
-    match begin_fast(&mut connection, requests, rules).await {
-        Ok(Some(begun)) => return Ok(begun.into_iter().map(Begun::Send).collect()),
-        // A refusal need not be the fault of any row, so the slow path tries too.
-        Ok(None) | Err(StoreError::Refused(_)) => {}
-        Err(unavailable) => return Err(unavailable),
-    }
     let mut transaction = Transaction::on(&mut connection);
     let (opened, found) = tokio::join!(biased; transaction.begin(), lock_and_read(transaction.shared(), requests));
     opened?;
     let plan = decide_all(requests, found?, rules);
-    if plan.parked.is_empty() && plan.rescued.is_empty() && !plan.planned.is_empty() {
-        let (inserted, committed) = tokio::join!(
-            biased;
-            insert(transaction.shared(), ASYNC_COMMIT, &plan.planned, rules.instance),
-            transaction.commit("commit -- attempts"),
-        );
-        inserted.and(committed)?;
-        transaction.mark_committed();
-    } else {
-        write_step_by_step(transaction.exclusive(), &plan, rules.instance).await?;
-        transaction.end().await?;
-    }
+    transitions::close_attempts(transaction.exclusive(), &plan.rescued, "sender_died").await?;
+    transitions::park(transaction.exclusive(), &plan.parked).await?;
+    let (inserted, committed) = tokio::join!(
+        biased;
+        insert(transaction.shared(), &plan, rules.instance),
+        transaction.commit("commit -- attempts"),
+    );
+    inserted.and(committed)?;
+    transaction.mark_committed();
     let Plan { mut begun, planned, .. } = plan;
     for plan in planned {
         begun[plan.position] = Some(Begun::Send(plan.to_send));
     }
     Ok(begun.into_iter().flatten().collect())
-}
-
-/// Starts all attempts with one statement, which works for nearly every batch. Returns them in the order of the
-/// requests, or `None` if the batch needs the slow path. Two requests for one submission fail with `Refused`.
-async fn begin_fast(
-    connection: &mut AsyncPgConnection,
-    requests: &[JudgingRequest],
-    rules: &AttemptRules,
-) -> StoreResult<Option<Vec<ToSend>>> {
-    let judge_ids: Vec<Uuid> = requests.iter().map(|_| Uuid::now_v7()).collect();
-    let DeadlinePolicy { factor, queue_allowance, floor, ceiling } = rules.deadlines;
-    let statement = sql_file!(
-        "begin_fast.sql",
-        judge_ids = &judge_ids,
-        submissions = column(requests, |request| request.submission.0),
-        generations = column(requests, |request| request.generation.0),
-        event_ids = column(requests, |request| request.event_id),
-        stream_ids = column(requests, |request| &*request.stream_id),
-        instance = rules.instance,
-        rejudge_age = rejudge_age(),
-        factor,
-        queue_allowance_ms = milliseconds(queue_allowance),
-        floor_ms = milliseconds(floor),
-        ceiling_ms = milliseconds(ceiling)
-    );
-    let started: Vec<StartedRow> = statement.load(connection).await?;
-    let mut bodies: HashMap<Uuid, Texts> = started.into_iter().map(|row| (row.judge_id, row.texts)).collect();
-    let to_send = |(request, judge_id): (&JudgingRequest, Uuid)| {
-        let Texts { tenant, user_id, body, definition, details, rejudge_age_ms } = bodies.remove(&judge_id)?;
-        Some(ToSend {
-            judge_id: JudgeId(judge_id),
-            submission: request.submission,
-            generation: request.generation,
-            tenant,
-            user_id,
-            body: body?,
-            definition,
-            details,
-            rejudge_age_ms: rejudge_age_ms.map(|age| age.try_into().unwrap_or(0)),
-            is_rescue: false,
-        })
-    };
-    Ok(requests.iter().zip(judge_ids).map(to_send).collect())
-}
-
-async fn write_step_by_step(connection: &mut AsyncPgConnection, plan: &Plan, instance: Uuid) -> StoreResult<()> {
-    transitions::close_attempts(connection, &plan.rescued, "sender_died").await?;
-    if !plan.planned.is_empty() {
-        insert(connection, "true", &plan.planned, instance).await?;
-    }
-    transitions::park(connection, &plan.parked).await
 }
 
 fn decide_all(requests: &[JudgingRequest], mut found: HashMap<Uuid, Locked>, rules: &AttemptRules) -> Plan {
@@ -340,7 +276,8 @@ fn plan(
 ) -> Result<Planned, String> {
     let missing = || "the request's text is missing".to_owned();
     let row = submission.ok_or_else(missing)?;
-    let Texts { tenant, user_id, body, definition, details, rejudge_age_ms } = std::mem::take(&mut row.texts);
+    let Texts { tenant, user_id, body, definition, details, rejudge_age_ms, site_languages } =
+        std::mem::take(&mut row.texts);
     let mut body = body.ok_or_else(missing)?;
     let deadlines = match row.limits.take() {
         Some(LimitsRow { case_count, cpu_time_ms, compile_time_ms }) => {
@@ -362,6 +299,7 @@ fn plan(
         body,
         definition,
         details,
+        site_languages,
         rejudge_age_ms: rejudge_age_ms.map(|age| age.try_into().unwrap_or(0)),
         is_rescue,
     };
@@ -380,16 +318,8 @@ fn park(request: &JudgingRequest, cause_class: &'static str, summary: &'static s
     }
 }
 
-/// Lets the commit return without waiting for the disk. If a crash of PostgreSQL loses the attempt, its finish
-/// recreates the row; if the stream entry is lost too, the submission is judged again.
-const ASYNC_COMMIT: &str = "(select set_config('synchronous_commit', 'off', true)) is not null";
-
-async fn insert(
-    connection: &AsyncPgConnection,
-    commit_setting: &'static str,
-    planned: &[Planned],
-    instance: Uuid,
-) -> StoreResult<()> {
+async fn insert(connection: &AsyncPgConnection, plan: &Plan, instance: Uuid) -> StoreResult<()> {
+    let planned = &plan.planned;
     let total = |plan: &Planned| i64::from(milliseconds(plan.deadlines.total));
     let statement = sql_file!(
         "begin_insert.sql",
@@ -402,7 +332,7 @@ async fn insert(
         total_ms = column(planned, total),
         running_ms = column(planned, |p| milliseconds(p.deadlines.running)),
         instance,
-        commit_setting = Sql::fixed(commit_setting)
+        must_be_durable = !plan.parked.is_empty() || !plan.rescued.is_empty()
     );
     statement.execute(&mut &*connection).await?;
     Ok(())

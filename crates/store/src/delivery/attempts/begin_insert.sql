@@ -1,6 +1,7 @@
 -- Inserts attempts and moves their locked submissions to `judging`. A rescue counts against its own budget.
 --
--- Placeholder `commit_setting` is always true, and may turn `synchronous_commit` off.
+-- Unless `must_be_durable`, the commit doesn't wait for the disk. If a crash of PostgreSQL loses an attempt, its result
+-- recreates the row. If the stream entry is lost too, the submission is judged again.
 --
 -- `total_ms`: deadlines in ms from now
 -- `running_ms`: deadlines in ms from the time that a judger starts
@@ -34,4 +35,4 @@ set
 from attempt
 where s.id = any({submissions})
     and s.id = attempt.submission_id
-    and {commit_setting}
+    and ({must_be_durable} or (select set_config('synchronous_commit', 'off', true)) is not null)

@@ -12,7 +12,6 @@ with live as materialized (
             select a.judge_id
             from judge_attempts a
             where a.submission_id = requested.id
-                and a.purpose = 'live'
                 and a.finished_at is null
         )
         from unnest({ids}::uuid[]) as requested (id)
@@ -25,9 +24,12 @@ with live as materialized (
 select
     s.id, s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used,
     s.tenant, s.user_id, r.body, v.definition::text, v.details::text, {rejudge_age} as rejudge_age_ms,
+    (select languages::text from controller_reports) as site_languages,
     r.case_count, r.cpu_time_ms, r.compile_time_ms, live.judge_id, live.state, live.stream_id
 from submissions s
-left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
+left join lateral (
+    select * from judge_requests where submission_id = s.id and generation = s.generation offset 0
+) r on true
 left join lateral (select definition, details from problem_versions where id = r.problem_version offset 0) v on true
 left join live on live.submission_id = s.id
 where s.id = any({ids})

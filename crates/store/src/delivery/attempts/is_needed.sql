@@ -11,7 +11,6 @@ select exists (
             select 1
             from judge_attempts a
             where a.submission_id = s.id
-                and a.purpose = 'live'
                 and (
                     a.state in ('accepted', 'ambiguous')
                     or a.state = 'sending' and a.stream_id is distinct from {stream_id}

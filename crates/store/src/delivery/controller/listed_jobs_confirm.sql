@@ -1,5 +1,5 @@
 -- Confirms for the next minute that jobs wait in the judger: neither their deadline nor their time since a later job
--- overtook them runs before then. Older replicas read the same columns. A short wait costs no write.
+-- overtook them runs before then. A short wait costs no write.
 --
 -- `pending` is heng's word for a job that waits in a judger. `progress_at` stays null, because the job has not started.
 --

@@ -7,9 +7,12 @@ pub mod in_flight;
 pub mod listed_jobs;
 pub mod status;
 
+use std::time::Duration;
+
 use diesel::QueryDsl;
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use judge_relay_judging::job::Features;
+use judge_relay_judging::site_languages::SiteLanguages;
+use judge_relay_protocol::controller::judge::JudgeKind;
 use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::controller::roster::{Evidence, Poll, Roster};
 use judge_relay_protocol::controller::{ControllerModel, Time};
@@ -58,20 +61,20 @@ pub async fn read(pool: &Pool) -> StoreResult<CurrentModel> {
     read_in(&*pool.get().await?).await
 }
 
-/// What the judge can do beyond heng's request; `None` until a replica has reached it.
-pub async fn features(pool: &Pool) -> StoreResult<Option<Features>> {
-    let read = sql!("select features from controller_state");
-    let names: Option<Vec<String>> = read.get_result(&mut pool.get().await?).await?;
-    Ok(names.map(Features))
+/// The judge that last responded; `None` until a replica has reached one.
+pub async fn judge(pool: &Pool) -> StoreResult<Option<JudgeKind>> {
+    let read = sql!("select is_judger from controller_state");
+    let is_judger: Option<bool> = read.get_result(&mut pool.get().await?).await?;
+    Ok(is_judger.map(JudgeKind::from))
 }
 
-/// Stores the features that the judge has named.
-pub async fn store_features(pool: &Pool, features: &Features) -> StoreResult<()> {
+/// Stores which judge has responded.
+pub async fn store_judge(pool: &Pool, judge: JudgeKind) -> StoreResult<()> {
     let statement = sql!(
-        "update controller_state set features = {features}
-         where features is distinct from {features}
+        "update controller_state set is_judger = {is_judger}
+         where is_judger is distinct from {is_judger}
              and (select set_config('synchronous_commit', 'off', true)) is not null",
-        features = &features.0
+        is_judger = judge == JudgeKind::Judger
     );
     statement.execute(&mut pool.get().await?).await?;
     Ok(())
@@ -149,6 +152,12 @@ fn report_of(stored: Option<Value>) -> Option<SystemStatus> {
 /// The controller's last report, however old.
 pub async fn report(pool: &Pool) -> StoreResult<Option<SystemStatus>> {
     report_in(&mut *pool.get().await?).await
+}
+
+/// The controller's last report, unless it's older than `age` by the database's clock.
+pub async fn report_within(connection: &mut AsyncPgConnection, age: Duration) -> StoreResult<Option<SystemStatus>> {
+    let now = read_in(connection).await?.now;
+    Ok(report_in(connection).await?.filter(|report| report.at + age >= now))
 }
 
 pub(crate) async fn report_in(connection: &mut AsyncPgConnection) -> StoreResult<Option<SystemStatus>> {
@@ -265,7 +274,8 @@ pub async fn store_judgers(pool: &Pool, poll: &Poll, at: Time) -> StoreResult<Ch
                 "store_judgers.sql",
                 roster = json!(roster),
                 evidence = json!(roster.evidence),
-                report = report.as_ref().map(|new| json!(new))
+                report = report.as_ref().map(|new| json!(new)),
+                languages = report.as_ref().map(|new| json!(SiteLanguages::of(&new.languages)))
             );
             write.execute(connection).await?;
             let is_new = report.is_some_and(|report| report.starts.changed_at != changed_at);

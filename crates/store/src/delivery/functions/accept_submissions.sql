@@ -5,7 +5,7 @@
 -- The rules in add_submissions.sql for calling functions and operators apply here too.
 
 create or replace function accept_submissions(
-    ids uuid[], event_ids uuid[], tenants text[], keys text[], body_hashes bytea[], content_hashes bytea[],
+    ids uuid[], event_ids uuid[], tenants text[], keys text[], content_hashes bytea[],
     external_ids text[], user_ids text[], problem_ids text[], contest_ids text[], course_ids text[], lanes text[],
     requests text[], case_counts integer[], cpu_times_ms integer[], compile_times_ms integer[],
     submitted_ats timestamptz[], asked_modes text[], user_names text[], problem_names text[], contest_names text[]
@@ -16,7 +16,7 @@ declare
         submitted_ats => submitted_ats, asked_modes => asked_modes);
     added constant uuid[] := array(select @schema@.add_submissions(
         cause => 'submit'::text, ids => ids, event_ids => event_ids, tenants => decided.tenants, keys => keys,
-        body_hashes => body_hashes, content_hashes => content_hashes, external_ids => external_ids,
+        content_hashes => content_hashes, external_ids => external_ids,
         user_ids => user_ids, problem_ids => problem_ids, contest_ids => contest_ids, course_ids => course_ids,
         lanes => decided.lanes, requests => requests, case_counts => case_counts, cpu_times_ms => cpu_times_ms,
         compile_times_ms => compile_times_ms));

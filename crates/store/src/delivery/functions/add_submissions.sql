@@ -2,14 +2,16 @@
 -- that it wrote; the others have a key that is taken or a lane that does not exist. Each array has one element for each
 -- submission.
 --
--- The inserts into `submissions`, `judge_requests` and `outbox_events` fire triggers. "Triggers" in docs/internals/database.md
--- lists them, with their files.
+-- A disqualified user's submission is excluded from the start. `operator::disqualifications` explains the races.
+--
+-- The inserts into `submissions`, `judge_requests` and `outbox_events` fire triggers, which
+-- docs/internals/views-and-triggers.md lists.
 --
 -- enqueue() runs it with the owner's rights and with our schema in the search path, where other roles may be able to
 -- create objects. So it calls functions by schema, and operators only with the exact types of a built-in one.
 
 create or replace function add_submissions(
-    cause text, ids uuid[], event_ids uuid[], tenants text[], keys text[], body_hashes bytea[], content_hashes bytea[],
+    cause text, ids uuid[], event_ids uuid[], tenants text[], keys text[], content_hashes bytea[],
     external_ids text[], user_ids text[], problem_ids text[], contest_ids text[], course_ids text[], lanes text[],
     requests text[], case_counts integer[], cpu_times_ms integer[], compile_times_ms integer[]
 ) returns setof uuid language plpgsql rows 10 as $$
@@ -19,23 +21,26 @@ declare
 begin
     return query
     with item as (
-        select *, pg_catalog.row_number() over () as place
+        select
+            *,
+            pg_catalog.row_number() over () as place,
+            exists (select from @schema@.disqualifications_of(tenant, user_id, contest_id, course_id)) as is_disqualified
         from (
             select
                 pg_catalog.unnest(ids) as id, pg_catalog.unnest(event_ids) as event_id,
                 pg_catalog.unnest(tenants) as tenant, pg_catalog.unnest(keys) as key,
-                pg_catalog.unnest(body_hashes) as body_hash, pg_catalog.unnest(content_hashes) as content_hash,
+                pg_catalog.unnest(content_hashes) as content_hash,
                 pg_catalog.unnest(external_ids) as external_id, pg_catalog.unnest(user_ids) as user_id,
                 pg_catalog.unnest(problem_ids) as problem_id, pg_catalog.unnest(contest_ids) as contest_id,
                 pg_catalog.unnest(course_ids) as course_id, pg_catalog.unnest(lanes) as lane
         ) unnested
     ), added as (
         insert into @schema@.submissions (
-            id, tenant, idempotency_key, body_hash, content_hash, external_id, user_id, problem_id, contest_id,
-            course_id, lane, created_at
+            id, tenant, idempotency_key, content_hash, external_id, user_id, problem_id, contest_id,
+            course_id, lane, is_disqualified, excluded_at, created_at
         )
-        select id, tenant, key, body_hash, content_hash, external_id, user_id, problem_id, contest_id,
-               course_id, item.lane,
+        select id, tenant, key, content_hash, external_id, user_id, problem_id, contest_id,
+               course_id, item.lane, is_disqualified, case when is_disqualified then written_at end,
                -- The order of the items decides who solved a problem first.
                written_at - (total - place)::float8 * interval '1 microsecond'
         from item

@@ -29,7 +29,6 @@ begin
     new.contest_id := contest_id;
     new.course_id := course_id;
     new.lane := coalesce(lane, case when contest_id is null then 'default' else 'contest' end);
-    new.body_hash := @schema@.enqueue_hash(new, request);
 
     select * into canonical, problems from @schema@.enqueue_read_request(request);
     problems := coalesce(problems, '[]') || coalesce(@schema@.enqueue_argument_problems(new), '[]');
@@ -37,11 +36,6 @@ begin
         problems := problems || coalesce(@schema@.enqueue_option_problems(new, options), '[]');
     end if;
     if problems <> '[]' then
-        -- An earlier version, which checked less, may have accepted this very call.
-        select * into known from @schema@.submissions s where s.tenant = new.tenant and s.idempotency_key = new.idempotency_key;
-        if known.body_hash = new.body_hash and not starts_with(new.tenant, '~shadow:') then
-            return known.id;
-        end if;
         problems := jsonb_path_query_array(problems, '$[0 to 499]');
         raise exception using errcode = 'invalid_parameter_value',
             message = (select string_agg(coalesce(argument, nullif(path, '$.request'), 'request') || ' ' || rule, '; ')
@@ -69,12 +63,8 @@ begin
     if not found then
         raise exception using errcode = 'serialization_failure', message = 'the submission with this key has just gone: repeat the transaction';
     end if;
-    if known.content_hash = new.content_hash or known.body_hash = new.body_hash or (known.content_hash is null and exists (
-        -- A row of an earlier version: its hash shows that the other fields are the same, its text that the request is.
-        select from @schema@.judge_requests r, @schema@.enqueue_read_request(r.body) stored
-        where r.submission_id = known.id and r.generation = 1 and @schema@.enqueue_hash(new, r.body) = known.body_hash
-          and @schema@.enqueue_hash(new, stored.canonical) = new.content_hash
-    )) then
+    -- A hash from the first release has the caller's notation if its request couldn't be sorted later.
+    if known.content_hash = new.content_hash or known.content_hash = @schema@.enqueue_hash(new, request) then
         return known.id;
     end if;
     raise exception using errcode = 'unique_violation',

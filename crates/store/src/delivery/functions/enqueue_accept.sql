@@ -11,7 +11,7 @@ begin
     perform @schema@.commit_durably();
     select * into mode, is_new from @schema@.accept_submissions(
         ids => array[s.id], event_ids => array[event], tenants => array[s.tenant], keys => array[s.idempotency_key],
-        body_hashes => array[s.body_hash], content_hashes => array[s.content_hash],
+        content_hashes => array[s.content_hash],
         external_ids => array[s.external_id], user_ids => array[s.user_id], problem_ids => array[s.problem_id],
         contest_ids => array[s.contest_id], course_ids => array[s.course_id], lanes => array[s.lane],
         requests => array[request], case_counts => null::integer[], cpu_times_ms => null::integer[],

@@ -51,13 +51,12 @@ begin
             detail = (select jsonb_agg(problem - 'argument') from jsonb_array_elements(problems) as problem);
     end if;
 
-    -- The hashes cover only what the caller sent: the text with the nil version.
+    -- The hash covers only what the caller sent: the text with the nil version.
     request := format(
         '{"problem":{"version":"00000000-0000-0000-0000-000000000000"},'
         '"judge":{"user":{"environment":{"language":%s%s},"source":{"type":"direct","content":%s}}}}',
         to_json(language), ',"options":' || @schema@.enqueue_options_text(options), content);
-    new.body_hash := @schema@.enqueue_hash(new, request);
-    new.content_hash := new.body_hash;
+    new.content_hash := @schema@.enqueue_hash(new, request);
     outcome := @schema@.enqueue_accept(
         s => new, request => overlay(request placing version.id::text from 24), event => @schema@.new_id(),
         submitted_at => submitted_at, asked_mode => mode, user_name => @schema@.repaired_name(user_name),

@@ -7,7 +7,7 @@ returns table (id uuid, case_count integer, cpu_time_ms integer, compile_time_ms
 language sql stable as $$
     select v.id, v.case_count, v.cpu_time_ms, v.compile_time_ms,
            case when $4 <= v.source_room then null
-                when (select 'jobs' = any(features) from @schema@.controller_state) then null
+                when (select is_judger from @schema@.controller_state) then null
                 when not exists (select from @schema@.submissions s where s.tenant in ($1, '~shadow:'::text || $1) and s.idempotency_key = $3)
                 then v.source_room end
     from @schema@.problem_versions v where v.tenant = $1 and v.problem_id = $2 order by v.number desc limit 1

@@ -42,7 +42,7 @@ pub struct ActorSnapshot {
     pub last_pass: Option<ReportedPass>,
     /// The number of consecutive loop iterations that ended in an error.
     pub consecutive_errors: u64,
-    /// Only for the status, so [`report`] stores it, but callers do not get it. A replica of 0.8.0 reports none.
+    /// Only for the status, so [`report`] stores it, but callers do not get it.
     #[serde(default, skip_serializing)]
     pub errors: Option<ReportedErrors>,
 }
@@ -93,6 +93,8 @@ json_row! {
         pub instance_id: Uuid,
         /// Its host, or its pod in Kubernetes.
         pub hostname: String,
+        /// When its current unbroken series of heartbeats began. It knows of no failures before its start.
+        pub started_at: DateTime<Utc>,
         /// When the replica last reported, which it does every few seconds. Null before its first report.
         pub reported_at: Option<DateTime<Utc>>,
         /// Whether you can crash its actors for drills.
@@ -260,16 +262,15 @@ async fn insert_commands(
         commands.iter().map(|command| (command.id, command.instance_id)).unzip();
     // A replica that has shut down meanwhile has no row and needs no command.
     let statement = sql!(
-        "insert into actor_orders (id, instance_id, actor, what, ordered_by)
-         select o.id, i.instance_id, {actor}, {action}, {by}
+        "insert into actor_orders (id, instance_id, actor, what)
+         select o.id, i.instance_id, {actor}, {action}
          from instances i
          join unnest({ids}::uuid[], {instances}::uuid[]) as o (id, instance_id) on o.instance_id = i.instance_id
          for key share of i",
         ids = &ids,
         instances = &instances,
         actor = request.actor,
-        action = request.action.as_str(),
-        by = request.by
+        action = request.action.as_str()
     );
     statement.execute(connection).await?;
     Ok(commands)

@@ -5,7 +5,7 @@
 select row_to_json(l)::text
 from (
     select
-        i.instance_id, i.hostname, a.reported_at,
+        i.instance_id, i.hostname, i.started_at, a.reported_at,
         coalesce(a.drills, false) as drills,
         coalesce(a.actors, '[]') as actors
     from instances i

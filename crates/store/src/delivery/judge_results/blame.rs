@@ -72,17 +72,10 @@ impl Blame {
             Applied::Retry(_) | Applied::Park(_) if row.is_trial() => {
                 let earlier = self.earlier.get(&incoming.submission.0).map_or(0, |earlier| earlier.count);
                 let awaits_cancel = is_checker && earlier < UNCOUNTED_IN_TRIAL_MAX;
-                let is_judge_down = self.model.state() != Availability::Available;
-                return if awaits_cancel || is_judge_down { applied.uncounted() } else { applied };
+                return if awaits_cancel { applied.uncounted() } else { self.unless_judge_is_down(applied) };
             }
-            Applied::Retry(_) | Applied::Park(_) => {
-                let Earlier { since_verdict, refundable, .. } =
-                    self.earlier.get(&incoming.submission.0).cloned().unwrap_or_default();
-                // All but the first attempt and this one: jobs that were running when the judgers broke may finish after the first.
-                // A checker is the likelier cause of its failures, so there any verdict is proof.
-                let exempt = if is_checker { 1 } else { 2 };
-                let parks_unproven = matches!(applied, Applied::Park(_))
-                    && since_verdict.unsigned_abs() + exempt >= rules.budget.attempts_max;
+            // Any user's program can cause these failures, so they must never count as evidence against the judgers.
+            Applied::Retry(_) | Applied::Park(_) if is_checker || incoming.report.is_unsupported => {
                 if is_checker {
                     self.model.failures.checker_failed(FailedChecker {
                         tenant: tenant.to_owned(),
@@ -91,12 +84,20 @@ impl Blame {
                         on: Some(checked),
                     });
                 }
+                return self.unless_judge_is_down(applied);
+            }
+            Applied::Retry(_) | Applied::Park(_) => {
+                let Earlier { since_verdict, refundable, .. } =
+                    self.earlier.get(&incoming.submission.0).cloned().unwrap_or_default();
+                // All but the first attempt and this one: jobs that were running when the judgers broke may finish
+                // after the first.
+                let parks_unproven = matches!(applied, Applied::Park(_))
+                    && since_verdict.unsigned_abs() + 2 >= rules.budget.attempts_max;
                 let problem = format!("{tenant}\n{}", row.problem_id);
                 let failure = JudgeFailure {
                     judge_id: incoming.judge_id.0,
                     submission: incoming.submission,
                     problem: Uuid::new_v5(&Uuid::nil(), problem.as_bytes()),
-                    is_checker,
                     at: self.now,
                 };
                 if !self.model.system_error(failure, parks_unproven, rules.streak_max) {
@@ -109,6 +110,10 @@ impl Blame {
             _ => {}
         }
         applied
+    }
+
+    fn unless_judge_is_down(&self, applied: Applied) -> Applied {
+        if self.model.state() == Availability::Available { applied } else { applied.uncounted() }
     }
 
     /// The retry after a system error that does not count.

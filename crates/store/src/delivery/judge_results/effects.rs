@@ -47,7 +47,7 @@ async fn lock_attempts(connection: &mut AsyncPgConnection, decided: &[Decided<'_
         "select a.judge_id from judge_attempts a
          where a.judge_id = any({judge_ids}::uuid[] || array(
              select b.judge_id from judge_attempts b
-             where b.submission_id = any({submissions}::uuid[]) and b.purpose = 'live' and b.finished_at is null))
+             where b.submission_id = any({submissions}::uuid[]) and b.finished_at is null))
          order by a.judge_id for update",
         judge_ids = column(decided, |one| one.incoming.judge_id.0),
         submissions = column(decided, |one| one.incoming.submission.0)
@@ -170,9 +170,7 @@ async fn write_results(
         dispositions = column(&kept, |one| one.applied.disposition()),
         reasons = column(&kept, reason),
         bodies = column(&kept, |one| &one.incoming.body[..]),
-        body_hashes = column(&kept, |one| &one.incoming.body_hash[..]),
         reports = column(&kept, |one| &*one.incoming.report.sanitised),
-        sanitised_changed = column(&kept, |one| one.incoming.report.sanitised_changed),
         arrived_via = column(&kept, |one| one.incoming.via.as_str()),
         age_ms = column(&kept, |one| milliseconds(one.incoming.age)),
         verdict_orders = column(&kept, order)

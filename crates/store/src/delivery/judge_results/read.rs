@@ -9,6 +9,7 @@ use judge_relay_protocol::Verdict;
 use judge_relay_protocol::controller::{Time, elapsed};
 use judge_relay_protocol::flow::limit::Start;
 use judge_relay_protocol::heng::request::JudgeRequest;
+use judge_relay_protocol::submission::operator::{Exclusion, follow_disqualification};
 use judge_relay_protocol::submission::{AttemptState, Lifecycle};
 use uuid::Uuid;
 
@@ -16,7 +17,7 @@ use super::Incoming;
 use crate::db::hidden_tenant::{HiddenTenant, owner_of_submission, owner_unless_run};
 use crate::db::sql::{row, sql, sql_file};
 use crate::delivery::controller::{self, CurrentModel};
-use crate::delivery::lifecycle::LifecycleRow;
+use crate::delivery::lifecycle::{ExclusionRow, LifecycleRow, is_user_disqualified};
 use crate::delivery::submissions::TRIAL_USER;
 use crate::delivery::{replaced_imports, verdict_order};
 use crate::{OrUnknown, StoreResult};
@@ -33,7 +34,8 @@ pub struct SubmissionForVerdict {
     pub counted: Option<Verdict>,
     pub last_sequence: i64,
     pub case_count: u32,
-    pub is_excluded: bool,
+    /// The exclusion that goes with its verdict.
+    pub exclusion: Exclusion,
     /// Does it have an open dead letter or a quarantined row?
     pub needs_operator: bool,
     /// Which failing case decides; empty: the first.
@@ -80,7 +82,7 @@ row! {
         case_count: Option<i32>,
         body: Option<String>,
         needs_operator: bool,
-        is_excluded: bool,
+        exclusion: ExclusionRow,
         verdict_order: Option<Vec<String>>,
         is_scored: bool,
         problem_version: Option<Uuid>,
@@ -129,6 +131,7 @@ pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incomi
         "read_submissions.sql",
         ids = &ids,
         owner = owner_unless_run("s.tenant"),
+        is_user_disqualified = is_user_disqualified(),
         counterpart = replaced_imports::counterpart()
     );
     // `biased` sends the lock first. Without it, `join!` rotates the order in which it polls.
@@ -180,7 +183,7 @@ fn submission_row(columns: SubmissionColumns) -> StoreResult<SubmissionForVerdic
             .transpose()?,
         last_sequence: columns.last_sequence,
         case_count: columns.case_count.map_or_else(from_body, i32::unsigned_abs),
-        is_excluded: columns.is_excluded,
+        exclusion: follow_disqualification(columns.exclusion.stored(), columns.exclusion.is_user_disqualified),
         needs_operator: columns.needs_operator,
         verdict_order: verdict_order::from_column(columns.verdict_order),
         is_scored: columns.is_scored,

@@ -12,7 +12,7 @@ select
         where l.submission_id = s.id and l.resolved_by is null
     )
         or s.id in (select aggregate_id from outbox_events where quarantined_at is not null) as needs_operator,
-    s.excluded_at is not null as is_excluded,
+    s.excluded_at is not null as is_excluded, s.is_disqualified, {is_user_disqualified} as is_user_disqualified,
     -- A shadow follows the order of its real tenant.
     (
         select c.verdict_order

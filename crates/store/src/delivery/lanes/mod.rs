@@ -1,25 +1,28 @@
 //! Lanes (`lanes`): the queues and their settings. Every replica applies a change within a second. This module caches
 //! nothing.
 
+mod change;
+
 use chrono::{DateTime, Utc};
-use diesel::{ExpressionMethods, QueryDsl};
-use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use diesel::QueryDsl;
+use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::fair_order::FairTag;
 use judge_relay_protocol::flow::LaneBounds;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::audit::{self, Action, Answered, DONE};
+pub use self::change::{LaneChange, WEIGHT_MAX, change, global_cap};
 use crate::db::hidden_tenant::HiddenTenant;
-use crate::db::sql::{Sql, clock_timestamp, row, sql, sql_file};
+use crate::db::sql::{Sql, row, sql, sql_file};
 use crate::schema::lanes;
 use crate::{Pool, StoreResult};
 
 /// A lane as an operator set it.
-#[derive(Clone, Debug, PartialEq, Eq, diesel::Queryable)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, diesel::Queryable)]
 pub struct Lane {
     /// Its name; its stream is `judge:<name>`.
+    #[serde(skip)]
     pub name: String,
     /// Share of the permits while several lanes wait.
     pub weight: i32,
@@ -164,89 +167,4 @@ pub async fn oldest_waiting(pool: &Pool) -> StoreResult<Option<OldestWaiting>> {
         is_hidden = HiddenTenant::Shadows.matches_column("s.tenant")
     );
     Ok(query.load(&mut pool.get().await?).await?.pop())
-}
-
-/// The largest weight.
-pub const WEIGHT_MAX: i32 = 1_000;
-
-/// A change to a lane. Fields that are `None` keep their value.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct LaneChange {
-    /// 1 to [`WEIGHT_MAX`].
-    pub weight: Option<i32>,
-    /// Above 0; `Some(None)`: only the global cap.
-    pub in_flight_cap: Option<Option<i32>>,
-    /// 0 or more.
-    pub reserve: Option<i32>,
-    /// Whether to pause or resume it.
-    pub paused: Option<bool>,
-}
-
-impl LaneChange {
-    /// A change that pauses or resumes a lane.
-    pub fn paused(paused: bool) -> LaneChange {
-        LaneChange { paused: Some(paused), ..LaneChange::default() }
-    }
-
-    /// The action's name in the audit log.
-    const fn action(self) -> &'static str {
-        match self.paused {
-            Some(true) => "lane.pause",
-            Some(false) => "lane.resume",
-            None => "lane.set",
-        }
-    }
-}
-
-/// Changes a lane and writes the audit log, even if the lane already has these settings.
-///
-/// Fails with `Refused` if a number is out of range.
-pub async fn change(pool: &Pool, name: &str, change: LaneChange, by: &str) -> StoreResult<Answered<()>> {
-    let mut connection = pool.get().await?;
-    connection.transaction(async |connection| change_in(connection, name, change, by).await).await
-}
-
-/// Not FOR UPDATE: every new submission takes a key-share lock on its lane's row, and must not wait for an operator.
-async fn change_in(
-    connection: &mut AsyncPgConnection,
-    name: &str,
-    change: LaneChange,
-    by: &str,
-) -> StoreResult<Answered<()>> {
-    let found: Vec<(i32, Option<i32>, i32, bool)> = lanes::table
-        .find(name)
-        .select((lanes::weight, lanes::in_flight_cap, lanes::reserve, lanes::paused))
-        .for_no_key_update()
-        .load(connection)
-        .await?;
-    let Some(before) = found.into_iter().next() else { return Ok(Answered::Missing) };
-    let after = (
-        change.weight.unwrap_or(before.0),
-        change.in_flight_cap.unwrap_or(before.1),
-        change.reserve.unwrap_or(before.2),
-        change.paused.unwrap_or(before.3),
-    );
-    if after != before {
-        diesel::update(lanes::table.find(name))
-            .set((
-                lanes::weight.eq(after.0),
-                lanes::in_flight_cap.eq(after.1),
-                lanes::reserve.eq(after.2),
-                lanes::paused.eq(after.3),
-                lanes::updated_at.eq(clock_timestamp()),
-            ))
-            .execute(connection)
-            .await?;
-    }
-    let shown = |(weight, in_flight_cap, reserve, paused): (i32, Option<i32>, i32, bool)| {
-        serde_json::json!({
-            "weight": weight, "in_flight_cap": in_flight_cap, "reserve": reserve, "paused": paused,
-        })
-    };
-    let details =
-        serde_json::json!({ "before": shown(before), "after": shown(after), "count": i32::from(after != before) });
-    let outcome = if after == before { "it was so already" } else { DONE };
-    let action = Action { actor: by, action: change.action(), target: name, outcome, details };
-    audit::record(connection, &action).await?;
-    Ok(Answered::Done(()))
 }

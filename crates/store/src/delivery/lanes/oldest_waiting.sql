@@ -1,9 +1,11 @@
--- Returns the oldest submission that waits for its first verdict: id, tenant and time. It has an intent in the outbox
--- or in a stream, or a live attempt. The lane `rejudge` and shadows are left out, because they are meant to wait.
+-- Returns the oldest submission that waits for its first verdict: id, tenant and time. It has an intent in the outbox,
+-- in quarantine or in a stream, or a live attempt. The lane `rejudge` and shadows are left out, because they are
+-- meant to wait.
 --
 -- The inner orders and limits keep the planner on the indexes.
 --
--- `scanned_max`: maximum number of users, and of published intents, that are read in each lane
+-- `scanned_max`: maximum number of users, and of published intents, that are read in each lane, and of
+-- quarantined rows
 
 with recursive lane as (
     select 'judge:' || l.name as destination, coalesce(m.settled_until, '-infinity') as settled_until
@@ -46,6 +48,13 @@ candidate as (
         order by o.published_at
         limit {scanned_max}
     ) sent
+    union
+    (
+        select aggregate_id
+        from outbox_events
+        where quarantined_at is not null and published_at is null and superseded_at is null
+        limit {scanned_max}
+    )
     union
     select submission_id from judge_attempts where finished_at is null
 )

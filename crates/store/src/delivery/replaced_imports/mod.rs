@@ -10,7 +10,7 @@ use judge_relay_protocol::submission::operator;
 use uuid::Uuid;
 
 use super::lifecycle;
-use super::transitions::{self, Exclusion};
+use super::transitions::{self, Exclude};
 use crate::StoreResult;
 use crate::db::sql::{Sql, sql, sql_file};
 
@@ -61,12 +61,8 @@ async fn exclude(
 ) -> StoreResult<()> {
     let found = lifecycle::lock(connection, tenant, &[live]).await?;
     let Some(row) = found.get(&live) else { return Ok(()) };
-    if operator::set_excluded(&row.lifecycle, row.is_excluded, true).is_err() {
-        return Ok(());
-    }
-    let generation = operator::rejudge(&row.lifecycle, row.newest_heard).0;
-    let exclusion = Exclusion { is_excluded: true, change: "excluded", reason };
-    transitions::set_excluded(connection, &[live.0], &[generation], &exclusion).await
+    let Ok(to) = operator::exclude(row.exclusion) else { return Ok(()) };
+    transitions::set_excluded(connection, &[Exclude { id: live, row, to }], reason).await
 }
 
 /// Replaces what a verdict couldn't see because the import hadn't committed yet. Call it after that commit.

@@ -1,6 +1,6 @@
 -- Excludes the imported counterparts of live submissions that have a verdict, and returns each of them with its live
--- submission and any exclusion that it had before. Triggers on `submissions` move the counters, the accepts and the
--- scores.
+-- submission and any direct exclusion that it had before. Triggers on `submissions` move the counters, the accepts and
+-- the scores.
 
 with live as materialized (
     select s.id, s.tenant, s.idempotency_key, {counterpart} as imported_id
@@ -13,6 +13,7 @@ excluded_imports as (
     set
         excluded_at = coalesce(s.excluded_at, clock_timestamp()),
         exclusion_reason = coalesce(s.exclusion_reason, 'replaced by the live submission ' || live.id),
+        is_disqualified = false,
         -- If it's being rejudged, it returns to its previous state, as after a cancellation.
         state = case when s.verdict_generation is null then 'cancelled' else 'judged' end,
         generation = coalesce(s.verdict_generation, s.generation),
@@ -34,7 +35,7 @@ dated as (
     where k.tenant = e.tenant and k.idempotency_key = e.idempotency_key and k.submitted_at is null
 )
 
-select e.id, e.live_id, e.tenant, earlier.excluded_at is not null, earlier.exclusion_reason
+select e.id, e.live_id, e.tenant, earlier.excluded_at is not null and not earlier.is_disqualified, earlier.exclusion_reason
 from excluded_imports e
 -- The statement's snapshot still shows the row as it was before the update.
-cross join lateral (select excluded_at, exclusion_reason from submissions where id = e.id offset 0) earlier
+cross join lateral (select excluded_at, is_disqualified, exclusion_reason from submissions where id = e.id offset 0) earlier

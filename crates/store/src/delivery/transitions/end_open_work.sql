@@ -29,7 +29,6 @@ closed as (
                 select judge_id
                 from judge_attempts
                 where submission_id = submission
-                    and purpose = 'live'
                     and finished_at is null
                 offset 0
             ) live

@@ -3,6 +3,7 @@
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_judging::problem::scoring::{GroupScore, Points};
 use judge_relay_protocol::Verdict;
+use judge_relay_protocol::submission::operator::Exclusion;
 use serde::Serialize;
 use serde_json::json;
 use utoipa::ToSchema;
@@ -66,7 +67,7 @@ impl Judge<'_> {
             contest_id: row.contest_id.as_deref(),
             course_id: row.course_id.as_deref(),
             verdict: verdict.as_str(),
-            excluded: row.is_excluded,
+            excluded: row.exclusion != Exclusion::None,
             time_max_ms: finish.report.time_max_ms,
             time_total_ms: finish.report.time_total_ms,
             memory_max_bytes: finish.report.memory_max_bytes,
@@ -95,6 +96,7 @@ pub async fn judge(connection: &AsyncPgConnection, all: &[Judge<'_>]) -> StoreRe
         tenants = column(all, |one| one.row.tenant.as_str()),
         external_ids = column(all, |one| one.row.external_id.as_deref()),
         sequences = column(all, |one| one.row.last_sequence + 1),
+        are_disqualified = column(all, |one| one.row.exclusion == Exclusion::ByDisqualification),
         details = column(all, |one| json!(one.details())),
         write_events = super::write_events()
     );

@@ -11,7 +11,8 @@ with verdict as (
         unnest({time_max_ms}::bigint[]) as time_max_ms, unnest({time_total_ms}::bigint[]) as time_total_ms,
         unnest({memory_max_bytes}::bigint[]) as memory_max_bytes, unnest({event_ids}::uuid[]) as event_id,
         unnest({tenants}::text[]) as tenant, unnest({external_ids}::text[]) as external_id,
-        unnest({sequences}::bigint[]) as sequence, unnest({details}::jsonb[]) as details
+        unnest({sequences}::bigint[]) as sequence, unnest({details}::jsonb[]) as details,
+        unnest({are_disqualified}::bool[]) as is_disqualified
 ),
 
 judged as (
@@ -28,6 +29,8 @@ judged as (
         score = trim_scale((v.details -> 'score')::numeric),
         max_score = trim_scale((v.details -> 'max_score')::numeric),
         group_scores = v.details -> 'groups',
+        is_disqualified = v.is_disqualified,
+        excluded_at = case when (v.details -> 'excluded')::bool then coalesce(s.excluded_at, clock_timestamp()) end,
         judged_at = clock_timestamp(),
         updated_at = clock_timestamp(),
         last_sequence = s.last_sequence + 1

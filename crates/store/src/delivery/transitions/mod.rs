@@ -19,7 +19,7 @@ use uuid::Uuid;
 
 pub use self::cancel::Withdrawn;
 pub(crate) use self::cancel::cancel;
-pub(crate) use self::exclude::{Exclusion, set_excluded};
+pub(crate) use self::exclude::{Exclude, set_excluded};
 pub use self::judge::JudgedData;
 pub(crate) use self::judge::{Judge, end_overtaken_work, judge};
 pub(crate) use self::park::park_with;

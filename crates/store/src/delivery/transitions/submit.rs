@@ -38,7 +38,6 @@ pub async fn submit(connection: &mut AsyncPgConnection, all: &[(&str, &NewSubmis
         intent_ids = items().map(|_| Uuid::now_v7()).collect::<Vec<_>>(),
         tenants = column(all, |(tenant, _)| *tenant),
         idempotency_keys = texts(|item| &item.idempotency_key),
-        body_hashes = items().map(|item| &item.body_hash[..]).collect::<Vec<_>>(),
         content_hashes = items().map(|item| &item.content_hash[..]).collect::<Vec<_>>(),
         external_ids = optional(|item| item.external_id.as_deref()),
         user_ids = texts(|item| &item.user_id),

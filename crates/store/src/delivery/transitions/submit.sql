@@ -5,7 +5,7 @@
 
 select mode, is_new from accept_submissions(
     ids => {ids}, event_ids => {intent_ids}, tenants => {tenants}, keys => {idempotency_keys},
-    body_hashes => {body_hashes}, content_hashes => {content_hashes}, external_ids => {external_ids},
+    content_hashes => {content_hashes}, external_ids => {external_ids},
     user_ids => {user_ids}, problem_ids => {problem_ids}, contest_ids => {contest_ids}, course_ids => {course_ids},
     lanes => {lanes}, requests => {requests}, case_counts => {case_counts}, cpu_times_ms => {cpu_time_ms},
     compile_times_ms => {compile_time_ms}, submitted_ats => {submitted_at}, asked_modes => {modes},

@@ -3,11 +3,18 @@
 
 create or replace view balloons_now with (security_barrier) as
 select tenant, scope_kind, scope_id, user_id, problem_id, min(accepted_at) as earned_at, bool_or(counts) as is_solved
-from accepted_submissions
-cross join lateral (
-    values ('all' collate "C", ''), ('contest', contest_id), ('course', course_id)
-) scope (scope_kind, scope_id)
-where scope_id is not null and not starts_with(tenant, '~shadow:')
+from (
+    select tenant, 'all'::text collate "C" as scope_kind, ''::text collate "C" as scope_id,
+           user_id, problem_id, accepted_at, counts, is_imported
+    from accepted_submissions
+    union all
+    select tenant, 'contest', contest_id, user_id, problem_id, accepted_at, counts, is_imported
+    from accepted_submissions where contest_id is not null
+    union all
+    select tenant, 'course', course_id, user_id, problem_id, accepted_at, counts, is_imported
+    from accepted_submissions where course_id is not null
+) scoped
+where not starts_with(tenant, '~shadow:')
     and coalesce(tenant = any((select readable_tenants())::text[]), true)
 group by 1, 2, 3, 4, 5
 having min(accepted_at) filter (where not is_imported) = min(accepted_at);

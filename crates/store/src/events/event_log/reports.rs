@@ -4,6 +4,7 @@ use diesel_async::RunQueryDsl;
 use uuid::Uuid;
 
 use crate::db::sql::{column, sql_file};
+use crate::reports::journey::with_secrets;
 use crate::{Pool, StoreResult};
 
 /// Names the verdict of one generation.
@@ -26,6 +27,7 @@ pub async fn of(
     }
     let statement = sql_file!(
         "reports.sql",
+        with_secrets = with_secrets(),
         tenants = column(verdicts, |verdict| verdict.tenant),
         submissions = column(verdicts, |verdict| verdict.submission),
         generations = column(verdicts, |verdict| verdict.generation),

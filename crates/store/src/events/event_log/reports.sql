@@ -1,7 +1,7 @@
 -- One row for each given verdict: its applied report, or null if that is gone or exceeds `bytes_max` bytes.
 -- The report gains `case_names` from the uploaded problem, because not every judge reports names.
 select (
-    select r.report || jsonb_build_object('case_names', (
+    select ({with_secrets}) || jsonb_build_object('case_names', (
         select definition -> 'cases' from problem_versions
         where id = (
             select problem_version from judge_requests where (submission_id, generation) = (wanted.id, wanted.generation)

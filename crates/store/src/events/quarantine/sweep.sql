@@ -13,19 +13,6 @@ gap as (
     from known
 ),
 
--- Replicas of the previous version leave superseded rows in quarantine. End that here.
-ended as (
-    update outbox_events
-    set quarantined_at = null
-    where event_id = any(array(
-        select event_id
-        from outbox_events
-        where quarantined_at is not null
-            and coalesce(published_at, superseded_at) is not null
-        for update skip locked
-    ))
-),
-
 -- Rows of a newer schema version are left to the replicas that know it.
 due as not materialized (
     select event_id, destination

@@ -16,7 +16,7 @@ use uuid::Uuid;
 
 use super::endpoints::{Target, lock, record_action};
 use super::{WebhookAttempt, decode, set_heads_due};
-use crate::db::sql::{json_row, sql, sql_file};
+use crate::db::sql::{decoded, json_row, sql, sql_file};
 use crate::events::event_log::Payload;
 use crate::reports::search::{conditions, words_for_list};
 use crate::schema::{webhook_deliveries as deliveries, webhook_endpoints as endpoints};
@@ -129,6 +129,10 @@ pub struct RepeatedDeliveries {
     pub count: usize,
     /// Set if more deliveries may match. To continue, resend the request with this value as `after`.
     pub next: Option<i64>,
+    /// Only for a dry run that found something: your selection, ending with the last event that was counted. To leave
+    /// out later events, send it in place of your own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub selection: Option<DeliveryFilter>,
 }
 
 impl DeliveryFilter {
@@ -183,6 +187,14 @@ async fn position_before(connection: &mut AsyncPgConnection, time: Option<DateTi
     Ok(Some(sql_file!("position_before.sql", time = storable).get_result(connection).await?))
 }
 
+/// The earliest time that is later than the event at this position.
+async fn time_after(connection: &mut AsyncPgConnection, position: Option<i64>) -> StoreResult<Option<DateTime<Utc>>> {
+    let statement =
+        sql!("select logged_at + interval '1 microsecond' from event_log where position = {position}", position);
+    let mut found: Vec<DateTime<Utc>> = statement.load(connection).await?;
+    Ok(found.pop())
+}
+
 /// A page of an endpoint's deliveries before a position, the newest first. `None`: there is no such endpoint.
 pub async fn list(
     pool: &Pool,
@@ -202,8 +214,8 @@ pub async fn list(
         let page = page.filter(deliveries::position.lt(before.unwrap_or(i64::MAX)));
         let positions: Vec<i64> = page.order(deliveries::position.desc()).limit(limit).load(connection).await?;
         let rows = sql_file!("deliveries.sql", endpoint = id, positions);
-        let rows: Vec<Value> = rows.load(connection).await?;
-        rows.into_iter().map(decode).collect::<StoreResult<_>>().map(Some)
+        let rows: Vec<String> = rows.load(connection).await?;
+        rows.iter().map(|text| decoded(text)).collect::<StoreResult<_>>().map(Some)
     });
     list.await
 }
@@ -237,7 +249,9 @@ pub async fn change(
         let positions: Vec<i64> = rest.order(deliveries::position).limit(limit).load(connection).await?;
         let count = positions.len();
         if dry_run {
-            return Ok(Some(RepeatedDeliveries { count, next: None }));
+            let end = time_after(connection, positions.last().copied()).await?;
+            let selection = end.map(|end| DeliveryFilter { to: Some(end), ..filter.clone() });
+            return Ok(Some(RepeatedDeliveries { count, next: None, selection }));
         }
         let action = match change {
             DeliveryChange::Repeat => {
@@ -250,7 +264,8 @@ pub async fn change(
             }
         };
         record_action(connection, target, action, json!({ "count": count, "selection": filter })).await?;
-        Ok(Some(RepeatedDeliveries { count, next: positions.last().copied().filter(|_| count as i64 == BATCH) }))
+        let next = positions.last().copied().filter(|_| count as i64 == BATCH);
+        Ok(Some(RepeatedDeliveries { count, next, selection: None }))
     });
     changing.await
 }

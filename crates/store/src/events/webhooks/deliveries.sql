@@ -1,6 +1,11 @@
--- The deliveries of an endpoint at these positions, the newest first.
-select to_jsonb(d) || jsonb_build_object(
-    'event_type', l.type, 'logged_at', l.logged_at, 'due_at', coalesce(d.due_at, d.parked_until))
-from webhook_deliveries d, lateral (select type, logged_at from event_log where position = d.position offset 0) l
-where d.endpoint_id = {endpoint} and d.position = any({positions})
-order by d.position desc
+-- The deliveries of an endpoint at these positions as JSON for `WebhookDelivery`, the newest first.
+
+select row_to_json(delivery)::text
+from (
+    select
+        d.position, d.event_id, l.type as event_type, d.aggregate_type, d.aggregate_id, l.logged_at, d.state,
+        coalesce(d.due_at, d.parked_until) as due_at, d.requests, d.attempts_used, d.history
+    from webhook_deliveries d, lateral (select type, logged_at from event_log where position = d.position offset 0) l
+    where d.endpoint_id = {endpoint} and d.position = any({positions})
+) delivery
+order by delivery.position desc

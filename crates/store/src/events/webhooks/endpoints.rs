@@ -15,7 +15,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::{WebhookAttempt, decode};
-use crate::audit::{self, Action, Answered, DONE};
+use crate::audit::{self, Action, Answered, DONE, Expected};
 use crate::db::sql::{clock_timestamp, json_row, sql, sql_file};
 use crate::events::event_log::JUDGING;
 use crate::schema::{
@@ -102,6 +102,10 @@ pub struct WebhookSettings {
     /// The maximum number of concurrent requests to the endpoint. If it's null, only the service's limit applies.
     #[schema(value_type = Option<i32>, minimum = 1, maximum = 100)]
     pub concurrency_max: Option<Option<i32>>,
+    /// The values that you last read for any of the other fields. If one of them has changed since, the request is
+    /// rejected with a 409.
+    #[schema(value_type = Option<Object>)]
+    pub expected: Option<Expected>,
 }
 
 /// Who acts on which endpoint.
@@ -129,6 +133,21 @@ pub enum EndpointChange {
     Test,
     /// Delete it with its deliveries.
     Delete,
+}
+
+impl EndpointChange {
+    /// The action's name in the audit log.
+    const fn action(&self) -> &'static str {
+        match self {
+            EndpointChange::Create(_) => "webhook.create",
+            EndpointChange::Update(_) => "webhook.update",
+            EndpointChange::Enable => "webhook.enable",
+            EndpointChange::Disable => "webhook.disable",
+            EndpointChange::Rotate(_) => "webhook.rotate",
+            EndpointChange::Test => "webhook.test",
+            EndpointChange::Delete => "webhook.delete",
+        }
+    }
 }
 
 /// The endpoints of a tenant, or of all tenants.
@@ -167,41 +186,47 @@ async fn change_in(
     if let EndpointChange::Create(_) = change
         && let Err(refusal) = insert(connection, target).await?
     {
-        return Ok(Answered::Refused(refusal));
+        return reject(connection, target, change, refusal).await;
     }
     let Some((id, now)) = lock(connection, target).await? else { return Ok(Answered::Missing) };
     let row = || diesel::update(endpoints::table.find(id));
     let mut secret = None;
-    let (action, details) = match change {
+    let details = match change {
         EndpointChange::Create(settings) => {
             secret = rotate(connection, id, now, 0).await?.ok();
-            ("webhook.create", apply(connection, id, target.tenant, now, settings).await?)
+            apply(connection, id, target.tenant, now, settings).await?
         }
         EndpointChange::Update(settings) => {
-            ("webhook.update", apply(connection, id, target.tenant, now, settings).await?)
+            if let Some(expected) = &settings.expected {
+                let stored = load(connection, Some(target.tenant), Some(target.name)).await?.pop();
+                if let Err(changed) = expected.check(&json!(stored)) {
+                    return reject(connection, target, change, changed.to_string()).await;
+                }
+            }
+            apply(connection, id, target.tenant, now, settings).await?
         }
         EndpointChange::Enable => {
             row().set(endpoints::disabled_reason.eq(None::<&str>)).execute(connection).await?;
             retry_now(connection, id, now).await?;
-            ("webhook.enable", json!({}))
+            json!({})
         }
         EndpointChange::Disable => {
             row().set(endpoints::disabled_reason.eq("manual")).execute(connection).await?;
-            ("webhook.disable", json!({}))
+            json!({})
         }
         EndpointChange::Rotate(overlap) => {
             match rotate(connection, id, now, *overlap).await? {
                 Ok(new) => secret = Some(new),
-                Err(refusal) => return Ok(Answered::Refused(refusal)),
+                Err(refusal) => return reject(connection, target, change, refusal).await,
             }
-            ("webhook.rotate", json!({ "overlap_seconds": overlap }))
+            json!({ "overlap_seconds": overlap })
         }
         EndpointChange::Test => {
             let test = (endpoints::test_id.eq(Uuid::now_v7()), endpoints::test_result.eq(None::<Value>));
             row().set(test).execute(connection).await?;
-            ("webhook.test", json!({}))
+            json!({})
         }
-        EndpointChange::Delete => ("webhook.delete", json!({})),
+        EndpointChange::Delete => json!({}),
     };
     let endpoint = load(connection, Some(target.tenant), Some(target.name)).await?.pop();
     if let EndpointChange::Delete = change {
@@ -209,8 +234,21 @@ async fn change_in(
         row().set(erased).execute(connection).await?;
         subscribe_to_judging(connection, id, target.tenant, false).await?;
     }
-    record_action(connection, target, action, details).await?;
+    record_action(connection, target, change.action(), details).await?;
     Ok(endpoint.map_or(Answered::Missing, |endpoint| Answered::Done(WebhookEndpoint { secret, ..endpoint })))
+}
+
+/// Records why a change isn't made.
+async fn reject(
+    connection: &mut AsyncPgConnection,
+    target: Target<'_>,
+    change: &EndpointChange,
+    reason: String,
+) -> StoreResult<Answered<WebhookEndpoint>> {
+    let details = json!({ "tenant": target.tenant });
+    let action = Action { actor: target.by, action: change.action(), target: target.name, outcome: &reason, details };
+    audit::record(connection, &action).await?;
+    Ok(Answered::Refused(reason))
 }
 
 /// Locks an endpoint and makes its next step due. Returns its id and the time.

@@ -188,12 +188,16 @@ pub async fn count_open(pool: &Pool, scope: TenantScope<'_>, limit: i64) -> Stor
 }
 
 /// Counts the open dead letters of each tenant that has one for another cause than an unknown language.
-pub async fn count_by_tenant(pool: &Pool) -> StoreResult<Vec<(String, i64)>> {
+///
+/// `known` is the number of open dead letters that the caller has already accounted for. If there aren't any others,
+/// this returns nothing, which saves a second lookup of their submissions.
+pub async fn count_by_tenant(pool: &Pool, known: i64) -> StoreResult<Vec<(String, i64)>> {
     let counts = sql!(
         "select s.tenant, count(*) from dead_letters d join submissions s on s.id = d.submission_id
-         where d.resolved_at is null
+         where d.resolved_at is null and (select count(*) from dead_letters where resolved_at is null) <> {known}
          group by s.tenant having bool_or(d.summary is distinct from {summary})
          order by s.tenant",
+        known,
         summary = LANGUAGE_NOT_OFFERED
     );
     Ok(counts.load(&mut pool.get().await?).await?)

@@ -4,7 +4,8 @@ select s.generation
 from submissions s
 join rejudge_batches b on b.id = i.batch_id
 where s.id = i.submission_id
-    and s.state <> 'cancelled'
+    -- One that was already cancelled has been selected on purpose.
+    and (s.state <> 'cancelled' or s.updated_at <= b.created_at)
     -- No verdict or score changes unless it is among the differences.
     and (
         (i.verdict_before, i.score_before) is distinct from (i.verdict_after, i.score_after)

@@ -1,4 +1,4 @@
-//! Submissions that arrived while a comparison was judged and reviewed. Applying the batch leaves them with their old tests.
+//! Submissions that came too late for a batch, and so keep their old tests.
 
 use judge_relay_protocol::states::BatchState;
 use serde::{Deserialize, Serialize};
@@ -6,12 +6,13 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::BatchRow;
-use crate::reports::selection::{self, Selection};
+use crate::reports::selection::{self, COUNTED_MAX, Selection};
 use crate::{Pool, StoreResult};
 
-/// Submissions that match a comparison's conditions but arrived after it was created and before it was fully applied.
-/// They keep the tests that they were submitted with. Conditions on the verdict and state are ignored, because those
-/// can change. Submissions that use the current version of an uploaded problem are left out.
+const EXAMPLES: usize = 5;
+
+/// Submissions that match a batch's conditions but came too late for it. They keep the tests that they were submitted
+/// with.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = RejudgeArrivals)]
 pub struct Arrivals {
@@ -23,6 +24,9 @@ pub struct Arrivals {
     pub examples: Vec<Uuid>,
 }
 
+/// Those that arrived between a comparison's creation and the end of its application, unless they use the current
+/// version of an uploaded problem. Conditions on the verdict and state are ignored, because those can change.
+///
 /// `None` unless the batch is a comparison that can be applied, or was.
 pub(super) async fn since(pool: &Pool, tenant: &str, batch: &BatchRow) -> StoreResult<Option<Arrivals>> {
     let is_relevant = batch.state.is_any_of(&[BatchState::Compared, BatchState::Applying, BatchState::Done])
@@ -46,4 +50,17 @@ pub(super) async fn since(pool: &Pool, tenant: &str, batch: &BatchRow) -> StoreR
     }
     let examples = found.examples.iter().map(|row| row.id).collect();
     Ok(Some(Arrivals { count: found.total.count, is_exact: found.total.is_exact, examples }))
+}
+
+/// Those that use a version which was already replaced when the batch was created, but that it hasn't selected. A
+/// backend's transaction can read a version before a correction and commit after the selection.
+///
+/// `None` until the selection is complete, and for a cancelled batch.
+pub(super) async fn missed(pool: &Pool, tenant: &str, batch: &BatchRow) -> StoreResult<Option<Arrivals>> {
+    let is_relevant = batch.selected_at.is_some() && batch.state != BatchState::Cancelled;
+    let given = serde_json::from_value::<Selection>(batch.selection.clone()).ok();
+    let Some(given) = given.filter(|_| is_relevant) else { return Ok(None) };
+    let ids = selection::missed_by_batch(pool, tenant, &given, batch.id, batch.created_at).await?;
+    let count = i64::try_from(ids.len()).unwrap_or(i64::MAX);
+    Ok(Some(Arrivals { count, is_exact: count <= COUNTED_MAX, examples: ids.into_iter().take(EXAMPLES).collect() }))
 }

@@ -41,7 +41,6 @@ added as materialized (
         event_ids => array_agg(event_id),
         tenants => array_agg({tenant}::text),
         keys => array_agg({batch}::text || ':' || id::text),
-        body_hashes => array_agg(sha256(convert_to(id::text, 'UTF8'))),
         content_hashes => null,
         external_ids => array_agg(external_id),
         user_ids => array_agg(user_id),
@@ -57,13 +56,11 @@ added as materialized (
 update rejudge_items i
 set
     state = 'begun',
-    generation = item.generation,
-    verdict_before = item.verdict,
-    score_before = item.score,
-    shadow_id = item.shadow_id,
+    generation = m.generation,
+    verdict_before = m.verdict,
+    score_before = m.score,
+    shadow_id = m.shadow_id,
     updated_at = clock_timestamp()
-from item
+from item m
 join added using (shadow_id)
-where i.batch_id = {batch}
-    and i.submission_id = item.id
-    and i.state = 'waiting'
+where {is_item}

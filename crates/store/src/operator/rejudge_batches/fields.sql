@@ -14,13 +14,4 @@
 'selected_at', b.selected_at,
 'item_count', b.item_count,
 'updated_at', b.updated_at,
-'finished_at', b.finished_at,
-'items', (
-    select coalesce(json_object_agg(state, number), '{{}}')
-    from (
-        select state, count(*) as number
-        from rejudge_items i
-        where i.batch_id = b.id
-        group by state
-    ) n
-)
+'finished_at', b.finished_at

@@ -1,4 +1,6 @@
 -- Finishes a batch that has no item in progress and will start no more. A running shadow batch becomes `compared`.
+--
+-- Without `offset 0`, the planner could read all items in a state into a hash table, instead of stopping at the first.
 
 update rejudge_batches b
 set
@@ -7,6 +9,8 @@ set
         when b.state in ('running', 'applying') then 'done'
         else b.state
     end,
+    -- A comparison that was applied has the counts from when it was compared.
+    item_counts = null,
     finished_at = clock_timestamp(),
     updated_at = clock_timestamp()
 where b.id = {batch}
@@ -20,9 +24,10 @@ where b.id = {batch}
                 where i.batch_id = b.id
                     and i.state = 'judged'
                     and i.shadow_id is not null
+                offset 0
             )
         or b.state = 'running'
             and b.selected_at is not null
-            and not exists (select 1 from rejudge_items i where i.batch_id = b.id and i.state = 'waiting')
+            and not exists (select 1 from rejudge_items i where i.batch_id = b.id and i.state = 'waiting' offset 0)
     )
-    and not exists (select 1 from rejudge_items i where i.batch_id = b.id and i.state = 'begun')
+    and not exists (select 1 from rejudge_items i where i.batch_id = b.id and i.state = 'begun' offset 0)

@@ -11,7 +11,8 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::differences::DifferenceFilter;
-use crate::db::sql::{decoded, json_row, sql_file};
+use crate::db::sql::{Sql, decoded, json_row, sql, sql_file};
+use crate::reports::search::languages::has_language;
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// The state filter that matches every item.
@@ -115,10 +116,41 @@ pub(super) async fn rows<Row: DeserializeOwned>(
         new_verdict = &conditions.new_verdict,
         user_id = &conditions.user_id,
         problem_id = &conditions.problem_id,
-        language = &conditions.language,
+        has_language = has_language(tenant, conditions.language.as_deref()),
+        is_next = is_next(tenant, conditions),
+        is_unstable = is_unstable(),
         state,
         applicable = sql_file!("applicable.sql")
     );
     let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
+}
+
+/// The condition that the runs of an item produced different verdicts or scores.
+pub(super) fn is_unstable<'a>() -> Sql<'a> {
+    sql!("((verdict_after <> any(earlier_verdicts) or score_after <> any(earlier_scores)) is true)")
+}
+
+/// Where `items.sql` continues its scan. A generic plan cannot know which parameters are null, so each index needs a
+/// statement with its own text.
+fn is_next<'a>(tenant: &'a str, conditions: &'a DifferenceFilter) -> Sql<'a> {
+    match conditions {
+        DifferenceFilter { user_id: Some(id), .. } => from_next_submission(tenant, sql!("user_id = {id}", id)),
+        DifferenceFilter { problem_id: Some(id), .. } => from_next_submission(tenant, sql!("problem_id = {id}", id)),
+        _ => sql!("submission_id > previous.id"),
+    }
+}
+
+/// With an equality on the tenant instead of the array, the planner could follow the primary key.
+fn from_next_submission<'a>(tenant: &'a str, index_condition: Sql<'a>) -> Sql<'a> {
+    sql!(
+        "submission_id >= (
+             select id from submissions
+             where tenant = any(array[{tenant}]) and {index_condition} and id > previous.id
+             order by tenant desc, id
+             limit 1
+         )",
+        tenant,
+        index_condition
+    )
 }

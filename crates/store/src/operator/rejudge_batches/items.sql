@@ -1,8 +1,52 @@
 -- Lists the items of a batch as JSON for `Item` and `Difference`, in id order. A null filter matches all.
 --
+-- Placeholder `is_next` skips the items up to `previous.id`, and those before the user's or problem's next submission.
+--
 -- `after`: only submissions with a higher id
 -- `old_verdict`: old verdict, or `none`
 -- `state`: state, `unfinished` or `all`; null lists only the changed and the unstable verdicts and scores
+
+-- The submissions' index and the items' index take turns skipping ahead, so the shorter list limits the steps.
+with recursive scanned (id, is_match, matches) as (
+    select {after}::uuid, false, 0
+    union all
+    select s.id, checked.is_match, previous.matches + checked.is_match::int
+    from scanned previous
+    cross join lateral (
+        select submission_id as id
+        from rejudge_items
+        -- With an equality, the planner could follow the index by submission through the items of all batches.
+        where batch_id = any(array(select id from rejudge_batches where id = {batch} and tenant = {tenant}))
+            and {is_next}
+            and case coalesce({state}::text, 'differences')
+                when 'differences' then verdict_after is not null
+                    and ((verdict_before, score_before) is distinct from (verdict_after, score_after) or {is_unstable})
+                when 'unfinished' then state in ('waiting', 'begun')
+                else {state} in (state, 'all')
+            end
+            and case {change}::text
+                when 'loses_accepted' then verdict_before = 'accepted' and verdict_after <> 'accepted'
+                when 'gains_accepted' then verdict_before is distinct from 'accepted' and verdict_after = 'accepted'
+                when 'loses_points' then verdict_after is not null and coalesce(score_after, 0) < score_before
+                when 'gains_points' then score_after > coalesce(score_before, 0)
+                when 'unstable' then {is_unstable}
+                else true
+            end
+            and ({old_verdict}::text is null or coalesce(verdict_before, 'none') = {old_verdict})
+            and ({new_verdict}::text is null or verdict_after = {new_verdict})
+        order by batch_id, submission_id
+        limit 1
+    ) s
+    cross join lateral (
+        select (
+            ({user_id}::text is null or (select user_id from submissions where id = s.id) = {user_id})
+            and ({problem_id}::text is null or (select problem_id from submissions where id = s.id) = {problem_id})
+            and {has_language}
+        ) is true as is_match
+        offset 0
+    ) checked
+    where previous.matches < {limit}
+)
 
 select row_to_json(d)::text
 from (
@@ -19,46 +63,17 @@ from (
             else i.state
         end as state,
         array_remove(i.earlier_verdicts || i.verdict_after, null) as runs,
-        i.score_before, i.score_after, array_remove(i.earlier_scores || i.score_after, null) as run_scores, i.unstable,
-        s.external_id, s.user_id, s.problem_id, r.language,
+        i.score_before, i.score_after, array_remove(i.earlier_scores || i.score_after, null) as run_scores,
+        {is_unstable} as unstable,
+        s.external_id, s.user_id, s.problem_id, submission_language(s.tenant, s.id) as language,
         (select name from display_names n where (n.tenant, n.kind, n.id) = ({tenant}, 'user', s.user_id)) as user_name,
         (
             select name from display_names n where (n.tenant, n.kind, n.id) = ({tenant}, 'problem', s.problem_id)
         ) as problem_name
-    from (
-        select *
-        from rejudge_items
-        cross join lateral (
-            select (verdict_after <> any(earlier_verdicts) or score_after <> any(earlier_scores)) is true as unstable
-        ) runs
-        where batch_id = (select id from rejudge_batches where id = {batch} and tenant = {tenant})
-            and submission_id > {after}
-            and case coalesce({state}::text, 'differences')
-                when 'differences' then verdict_after is not null
-                    and ((verdict_before, score_before) is distinct from (verdict_after, score_after) or unstable)
-                when 'unfinished' then state in ('waiting', 'begun')
-                else {state} in (state, 'all')
-            end
-            and case {change}::text
-                when 'loses_accepted' then verdict_before = 'accepted' and verdict_after <> 'accepted'
-                when 'gains_accepted' then verdict_before is distinct from 'accepted' and verdict_after = 'accepted'
-                when 'loses_points' then verdict_after is not null and coalesce(score_after, 0) < score_before
-                when 'gains_points' then score_after > coalesce(score_before, 0)
-                when 'unstable' then unstable
-                else true
-            end
-            and ({old_verdict}::text is null or coalesce(verdict_before, 'none') = {old_verdict})
-            and ({new_verdict}::text is null or verdict_after = {new_verdict})
-        order by submission_id
-    ) i
+    from scanned
+    cross join lateral (select * from rejudge_items where batch_id = {batch} and submission_id = scanned.id offset 0) i
     -- Retention may have deleted the submission.
     left join lateral (select * from submissions where id = i.submission_id offset 0) s on true
-    left join lateral (
-        select request_language(body) as language from judge_requests where submission_id = s.id limit 1
-    ) r on true
-    where ({user_id}::text is null or s.user_id = {user_id})
-        and ({problem_id}::text is null or s.problem_id = {problem_id})
-        and ({language}::text is null or r.language = {language})
+    where scanned.is_match
     order by i.submission_id
-    limit {limit}
 ) d

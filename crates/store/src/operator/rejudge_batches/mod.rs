@@ -12,6 +12,7 @@ pub mod patch_check;
 pub mod repeats;
 pub mod replacements;
 pub mod shadows;
+pub mod stale;
 pub mod undecided;
 pub mod unfinished;
 pub mod work;
@@ -299,12 +300,18 @@ json_row! {
         /// The submissions of the first overtaken items. Empty in lists.
         #[serde(default)]
         pub overtaken: Vec<Uuid>,
-        /// What a comparison has missed. Not in lists.
+        /// What arrived during a comparison. Not in lists.
         #[serde(default)]
         pub arrived: Option<arrivals::Arrivals>,
+        /// What was committed too late to be selected. Not in lists.
+        #[serde(default)]
+        pub missed: Option<arrivals::Arrivals>,
         /// Its rejudges that wait for a repair. Not in lists.
         #[serde(skip_deserializing)]
         pub blocked: Option<Vec<blocked::BlockedRejudges>>,
+        /// The problems whose newer version keeps a comparison from being applied. Not in lists.
+        #[serde(skip_deserializing)]
+        pub stale: Option<Vec<stale::StaleProblem>>,
     }
 }
 
@@ -312,18 +319,43 @@ json_row! {
 pub async fn list(pool: &Pool, tenant: &str, before: Option<Uuid>, limit: i64) -> StoreResult<Vec<BatchRow>> {
     let statement =
         sql_file!("list.sql", tenant, before = before.unwrap_or(Uuid::max()), limit, fields = sql_file!("fields.sql"));
-    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
-    rows.into_iter().map(|text| decoded(&text)).collect()
+    let rows: Vec<(String, bool)> = statement.load(&mut pool.get().await?).await?;
+    let mut batches = Vec::new();
+    for (text, was_counted) in rows {
+        let batch: BatchRow = decoded(&text)?;
+        if was_counted
+            && batch.finished_at.is_some()
+            && let Err(error) = keep_counts(pool, &batch).await
+        {
+            log::debug!("the next list counts the items of batch {} again: {error}", batch.id);
+        }
+        batches.push(batch);
+    }
+    Ok(batches)
+}
+
+/// Stores the counts of a finished batch for later lists, unless it has changed since they were read. Whatever changes
+/// the items of a finished batch must clear `item_counts`.
+async fn keep_counts(pool: &Pool, batch: &BatchRow) -> StoreResult<()> {
+    let unchanged = rejudge_batches::table.find(batch.id).filter(rejudge_batches::updated_at.eq(batch.updated_at));
+    diesel::update(unchanged)
+        .set(rejudge_batches::item_counts.eq(serde_json::json!(batch.items)))
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(())
 }
 
 /// One batch of the tenant, with what it changed.
 pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<BatchRow>> {
-    let statement = sql_file!("read.sql", tenant, id, fields = sql_file!("fields.sql"));
+    let statement =
+        sql_file!("read.sql", tenant, id, is_unstable = items::is_unstable(), fields = sql_file!("fields.sql"));
     let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     let Some(text) = rows.into_iter().next() else { return Ok(None) };
     let batch: BatchRow = decoded(&text)?;
     let replaces = Some(replacements::of(pool, id).await?);
     let arrived = arrivals::since(pool, tenant, &batch).await?;
+    let missed = arrivals::missed(pool, tenant, &batch).await?;
     let blocked = Some(blocked::of(pool, id).await?);
-    Ok(Some(BatchRow { arrived, blocked, replaces, ..batch }))
+    let stale = Some(stale::of(pool, &batch).await?);
+    Ok(Some(BatchRow { arrived, missed, blocked, stale, replaces, ..batch }))
 }

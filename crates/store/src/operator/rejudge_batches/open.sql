@@ -4,7 +4,7 @@
 
 select
     b.id, tenant, state = 'running' as is_running, is_shadow, repeat > 1 as is_repeated,
-    state = 'applying' as is_applying, selected_at is not null as is_selected, patch, pages
+    state = 'applying' as is_applying, selected_at is not null as is_selected, item_count, patch, pages
 from (
     select
         *,

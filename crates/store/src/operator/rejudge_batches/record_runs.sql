@@ -3,7 +3,7 @@
 -- `repeat`: number of runs
 
 with judged as (
-    select i.submission_id, s.generation, s.verdict, s.score
+    select i.submission_id as id, s.generation, s.verdict, s.score
     from rejudge_items i
     cross join lateral (select * from submissions where id = i.shadow_id offset 0) s
     where i.batch_id = {batch} and i.state = 'begun' and cardinality(i.earlier_verdicts) + 1 < {repeat}
@@ -13,9 +13,9 @@ with judged as (
 
 update rejudge_items i
 set
-    earlier_verdicts = i.earlier_verdicts || judged.verdict,
-    earlier_scores = array_remove(i.earlier_scores || judged.score, null),
+    earlier_verdicts = i.earlier_verdicts || m.verdict,
+    earlier_scores = array_remove(i.earlier_scores || m.score, null),
     updated_at = clock_timestamp()
-from judged
-where i.batch_id = {batch} and i.submission_id = judged.submission_id
-returning i.shadow_id, judged.generation
+from judged m
+where {is_item}
+returning i.shadow_id, m.generation

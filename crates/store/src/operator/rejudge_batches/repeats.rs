@@ -8,7 +8,7 @@ use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
 
 use crate::db::hidden_tenant::HiddenTenant;
-use crate::db::sql::sql_file;
+use crate::db::sql::{sql, sql_file};
 use crate::delivery::transitions::{RejudgeItem, RejudgeOrder};
 use crate::operator::rejudge;
 use crate::schema::rejudge_batches as batches;
@@ -31,7 +31,9 @@ pub async fn start_next_runs(pool: &Pool, batch: Uuid, limit: i32) -> StoreResul
                 .load(connection)
                 .await?;
             let Some((tenant, lane, by, repeat)) = found.into_iter().next() else { return Ok(0) };
-            let judged: Vec<(Uuid, i32)> = sql_file!("record_runs.sql", batch, repeat, limit).load(connection).await?;
+            let is_item = super::work::is_item(batch, sql!("'begun'"));
+            let statement = sql_file!("record_runs.sql", batch, repeat, limit, is_item);
+            let judged: Vec<(Uuid, i32)> = statement.load(connection).await?;
             let item = |(id, from)| RejudgeItem { submission: SubmissionId(id), from: Generation(from), request: None };
             let items: Vec<RejudgeItem> = judged.into_iter().map(item).collect();
             if !items.is_empty() {

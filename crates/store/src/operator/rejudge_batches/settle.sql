@@ -9,9 +9,10 @@ with locked_batch as (
     for update skip locked
 ),
 
-ended as (
+-- Materialized, so that the update locks only the items that have ended.
+ended as materialized (
     select
-        i.submission_id, s.verdict, s.score,
+        i.submission_id as id, s.verdict, s.score,
         case
             -- A shadow item follows its shadow, whatever happened to the original submission.
             when i.shadow_id is not null then coalesce(s.state, 'cancelled')
@@ -23,19 +24,16 @@ ended as (
             else s.state
         end as state
     from locked_batch
-    join rejudge_items i on i.batch_id = locked_batch.id and i.state = 'begun'
+    join rejudge_items i on i.batch_id = {batch} and i.state = 'begun'
     left join submissions s on s.id = coalesce(i.shadow_id, i.submission_id)
 )
 
 update rejudge_items i
 set
-    state = e.state,
-    verdict_after = case when e.state = 'judged' then e.verdict end,
-    score_after = case when e.state = 'judged' then e.score end,
+    state = m.state,
+    verdict_after = case when m.state = 'judged' then m.verdict end,
+    score_after = case when m.state = 'judged' then m.score end,
     updated_at = clock_timestamp()
-from ended e
-where i.batch_id = {batch}
-    and i.submission_id = e.submission_id
-    and i.state = 'begun'
-    and e.state not in ('pending', 'judging')
+from ended m
+where m.state not in ('pending', 'judging') and {is_item}
 returning i.state

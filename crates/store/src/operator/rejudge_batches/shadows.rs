@@ -20,6 +20,7 @@ use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
+use super::stale;
 use crate::audit::{self, Action, Answered, DONE};
 use crate::db::hidden_tenant::HiddenTenant;
 use crate::db::sql::{clock_timestamp, column, row, sql, sql_file};
@@ -53,6 +54,7 @@ pub(super) async fn begin(
         shadow_ids = fresh(),
         intent_ids = fresh(),
         lane = command_of.lane,
+        is_item = super::work::is_item(batch, sql!("'waiting'")),
         with_current_version = transitions::with_current_version()
     );
     let begun = statement.execute(connection).await?;
@@ -146,7 +148,10 @@ pub async fn apply(
     connection
         .transaction(async |connection| {
             let Some(batch) = lock(connection, tenant, id).await? else { return Ok(Answered::Missing) };
-            let refusal = batch.refusal(unfinished);
+            let refusal = match batch.refusal(unfinished) {
+                None => stale::among(connection, id, choice).await?.pop().map(|problem| problem.refusal()),
+                refusal => refusal,
+            };
             let (mut excluded, mut left_out) = (0, 0);
             if refusal.is_none() {
                 left_out = super::unfinished::end(connection, tenant, id, None, ItemState::Excluded, by).await?.len();
@@ -238,7 +243,7 @@ async fn apply_these(
     let generations = applicable(connection, batch, rows).await?;
     let to_item = |(row, from): (&Judged, i32)| {
         let unreadable = |_| StoreError::refused(format!("the request of {}'s copy cannot be read", row.submission));
-        // The submission gets the version that its shadow was judged with, even if that is no longer the current one.
+        // The submission gets the version that its shadow was judged with, even if a newer one has come since `apply`.
         let request = match StoredRequest::version_of(&row.request) {
             Some(_) => NewRequest { text: row.request.clone(), facts: None },
             None => JudgeRequest::parse(row.request.as_bytes()).map_err(unreadable)?.into(),

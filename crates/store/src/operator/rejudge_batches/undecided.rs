@@ -6,6 +6,7 @@ use uuid::Uuid;
 
 use crate::db::sql::{row, sql_file};
 use crate::reports::result_table::ResultFilter;
+use crate::reports::selection::batch_name;
 use crate::{Pool, StoreResult};
 
 row! {
@@ -13,7 +14,7 @@ row! {
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub struct Undecided {
         pub id: Uuid,
-        pub reason: Option<String>,
+        pub name: String,
         pub since: DateTime<Utc>,
         /// Submissions whose new verdict has not come.
         pub unfinished: i64,
@@ -22,7 +23,7 @@ row! {
 
 /// The newest five of a tenant.
 pub async fn list(pool: &Pool, tenant: &str) -> StoreResult<Vec<Undecided>> {
-    let query = sql_file!("undecided.sql", tenant);
+    let query = sql_file!("undecided.sql", tenant, name = batch_name("b.reason", "b.selection", "b.id"));
     Ok(query.load(&mut pool.get().await?).await?)
 }
 

@@ -1,7 +1,7 @@
 -- Returns the newest comparisons that wait for a decision, in the field order of `Undecided`. A running one waits if it
 -- has nothing left to start, has new verdicts to apply, and has started nothing for five minutes.
 
-select b.id, b.reason, coalesce(begun.last_at, b.updated_at) as since, begun.number as unfinished
+select b.id, {name} as name, coalesce(begun.last_at, b.updated_at) as since, begun.number as unfinished
 from rejudge_batches b
 cross join lateral (
     select count(*) as number, max(i.updated_at) as last_at

@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::shadows;
 use crate::audit::{self, Action, Answered, DONE};
 use crate::db::hidden_tenant::HiddenTenant;
-use crate::db::sql::sql_file;
+use crate::db::sql::{sql, sql_file};
 use crate::operator::cancel;
 use crate::{Pool, StoreResult};
 
@@ -21,6 +21,13 @@ pub async fn cancel_items(pool: &Pool, tenant: &str, id: Uuid, ids: &[Uuid], by:
             let mut cancelled = Vec::new();
             if batch.is_shadow {
                 cancelled = end(connection, tenant, id, Some(ids), ItemState::Cancelled, by).await?;
+                // A batch that was cancelled has finished with waiting items, so a list may have stored its counts.
+                let outdate_counts = sql!(
+                    "update rejudge_batches set item_counts = null, updated_at = clock_timestamp()
+                     where id = {id} and finished_at is not null",
+                    id
+                );
+                outdate_counts.execute(connection).await?;
             }
             let refusal = match (batch.is_shadow, cancelled.is_empty()) {
                 (false, _) => Some("it does not compare first; cancel the rejudge of the submission instead"),

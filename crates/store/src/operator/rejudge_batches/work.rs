@@ -10,7 +10,7 @@ use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
 
 use super::shadows;
-use crate::db::sql::{column, row, sql, sql_file};
+use crate::db::sql::{Sql, column, row, sql, sql_file};
 use crate::delivery::replaced_imports;
 use crate::delivery::transitions::{RejudgeItem, RejudgeOrder};
 use crate::operator::rejudge;
@@ -34,6 +34,8 @@ row! {
         pub is_applying: bool,
         /// Whether the selection is complete.
         pub is_selected: bool,
+        /// How many submissions were selected so far.
+        pub item_count: i32,
         /// The patch for every request.
         pub patch: Option<String>,
         /// The number of pages in its group of [`open`].
@@ -48,7 +50,8 @@ pub async fn open(pool: &Pool, page_size: i32, page: u32) -> StoreResult<Vec<Ope
     Ok(query.load(&mut pool.get().await?).await?)
 }
 
-/// Adds the next submissions to a running batch and returns their number. `None` if the batch is locked or not running.
+/// Adds the matches among the next `limit` submissions to a running batch, and returns their number. `None` if the
+/// batch is locked or not running.
 pub async fn select(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Option<usize>> {
     let mut connection = pool.get().await?;
     connection
@@ -160,8 +163,8 @@ async fn still_waiting(
 ) -> StoreResult<Vec<RejudgeItem>> {
     let ids: Vec<Uuid> = items.iter().map(|item| item.submission.0).collect();
     let statement = sql!(
-        "select submission_id from rejudge_items
-         where batch_id = {batch} and state = 'waiting' and submission_id = any({ids})",
+        "select m.id from unnest({ids}::uuid[]) as m (id)
+         where (select state from rejudge_items where batch_id = {batch} and submission_id = m.id) = 'waiting'",
         batch,
         ids
     );
@@ -170,6 +173,11 @@ async fn still_waiting(
     let begun: i64 = statement.get_result(connection).await?;
     let room = usize::try_from(i64::from(open_max) - begun).unwrap_or(0);
     Ok(items.iter().filter(|item| waiting.contains(&item.submission.0)).take(room).cloned().collect())
+}
+
+/// The condition of an update that `i` is the batch's item for submission `m.id`, and is in this state.
+pub(super) fn is_item(batch: Uuid, state: Sql<'_>) -> Sql<'_> {
+    sql_file!("is_item.sql", batch, state)
 }
 
 async fn mark_begun(
@@ -182,8 +190,8 @@ async fn mark_begun(
          set state = 'begun', generation = m.generation, verdict_before = s.verdict, score_before = s.score,
              updated_at = clock_timestamp()
          from unnest({ids}::uuid[], {generations}::int[]) as m (id, generation) join submissions s using (id)
-         where i.batch_id = {batch} and i.submission_id = m.id and i.state = 'waiting'",
-        batch,
+         where {is_item}",
+        is_item = is_item(batch, sql!("'waiting'")),
         ids = started.keys().map(|id| id.0).collect::<Vec<_>>(),
         generations = started.values().map(|generation| generation.0).collect::<Vec<_>>()
     );
@@ -193,13 +201,16 @@ async fn mark_begun(
 
 /// Marks items that cannot be started or applied as failed, each with its reason. The other items continue.
 pub async fn fail(pool: &Pool, batch: Uuid, failed: &[(SubmissionId, String)]) -> StoreResult<usize> {
+    let state = sql!(
+        "(select case state when 'running' then 'waiting' when 'applying' then 'judged' end
+          from rejudge_batches where id = {batch})",
+        batch
+    );
     let statement = sql!(
-        "update rejudge_items i set state = 'failed', message = f.message, updated_at = clock_timestamp()
-         from unnest({ids}::uuid[], {messages}::text[]) as f (id, message)
-         where i.batch_id = {batch} and i.submission_id = f.id
-           and (i.state, (select b.state from rejudge_batches b where b.id = {batch}))
-               in (('waiting', 'running'), ('judged', 'applying'))",
-        batch,
+        "update rejudge_items i set state = 'failed', message = m.message, updated_at = clock_timestamp()
+         from unnest({ids}::uuid[], {messages}::text[]) as m (id, message)
+         where {is_item}",
+        is_item = is_item(batch, state),
         ids = column(failed, |item| item.0.0),
         messages = column(failed, |item| &*item.1)
     );
@@ -212,8 +223,8 @@ pub async fn skip(pool: &Pool, batch: Uuid, skipped: &[(SubmissionId, Generation
     let statement = sql!(
         "update rejudge_items i set state = 'overtaken', generation = m.generation, updated_at = clock_timestamp()
          from unnest({ids}::uuid[], {generations}::int[]) as m (id, generation)
-         where i.batch_id = {batch} and i.submission_id = m.id and i.state = 'waiting'",
-        batch,
+         where {is_item}",
+        is_item = is_item(batch, sql!("'waiting'")),
         ids = column(skipped, |(id, _)| id.0),
         generations = column(skipped, |(_, generation)| generation.0)
     );
@@ -223,7 +234,8 @@ pub async fn skip(pool: &Pool, batch: Uuid, skipped: &[(SubmissionId, Generation
 
 /// Records how started items ended, and returns the new state of each.
 pub async fn settle(pool: &Pool, batch: Uuid) -> StoreResult<Vec<String>> {
-    Ok(sql_file!("settle.sql", batch).load(&mut pool.get().await?).await?)
+    let statement = sql_file!("settle.sql", batch, is_item = is_item(batch, sql!("'begun'")));
+    Ok(statement.load(&mut pool.get().await?).await?)
 }
 
 /// Finishes a batch that has no work left, and returns whether this call did. A shadow batch then waits for an

@@ -11,7 +11,7 @@ use judge_relay_protocol::token::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::audit::{self, Action, DONE};
+use crate::audit::{self, Action, ChangedMeanwhile, DONE, Expected};
 use crate::db::hidden_tenant::{HiddenTenant, SHADOWS_GET_NO_TOKENS};
 use crate::db::sql::{clock_timestamp, column, decoded, json_row, sql, sql_file};
 use crate::schema::api_tokens;
@@ -145,6 +145,9 @@ pub async fn expiring(pool: &Pool, tenant: Option<&str>) -> StoreResult<Vec<Expi
     rows.iter().map(|text| decoded(text)).collect()
 }
 
+/// The action in the audit log for a new token.
+pub const CREATE: &str = "token.create";
+
 /// Stores a new token and writes the audit log. Fails with `Refused` if the name is taken.
 pub async fn create(pool: &Pool, by: &str, row: &TokenRow, settings: Settings, hash: &[u8; 32]) -> StoreResult<Token> {
     let mut connection = pool.get().await?;
@@ -162,7 +165,7 @@ pub async fn create(pool: &Pool, by: &str, row: &TokenRow, settings: Settings, h
             );
             let text: String = statement.get_result(connection).await?;
             let token: Token = decoded(&text)?;
-            record(connection, by, "token.create", &token.name, audit_details(&token)).await?;
+            record(connection, by, CREATE, &token.name, audit_details(&token)).await?;
             Ok::<_, StoreError>(token)
         })
         .await
@@ -182,8 +185,16 @@ pub struct Manager<'a> {
 }
 
 impl Manager<'_> {
+    /// Checks that the manager may create a token with these settings.
+    pub fn check_new(&self, settings: Settings) -> Result<(), TokenRefusal> {
+        if settings.shared_controls == Some(true) && !self.shared_controls {
+            return Err(TokenRefusal::NeedsSharedControls);
+        }
+        self.check_expiry(settings.expires_at.flatten())
+    }
+
     /// Checks that the manager may hand out a token that expires at this time, or never.
-    pub fn check_expiry(&self, expires_at: Option<DateTime<Utc>>) -> Result<(), TokenRefusal> {
+    fn check_expiry(&self, expires_at: Option<DateTime<Utc>>) -> Result<(), TokenRefusal> {
         match self.expires_at {
             Some(own) if is_later(expires_at, Some(own)) => Err(TokenRefusal::OutlivesManager(own)),
             _ => Ok(()),
@@ -212,14 +223,25 @@ pub enum WhichToken {
 pub enum TokenChange<'a> {
     /// Adds a successor with this hash and the same settings. Both are valid until one is revoked.
     Rotate(&'a [u8; 32]),
-    /// Changes the settings.
-    Set(Settings),
+    /// Changes the settings, if they have the expected values.
+    Set(Settings, &'a Expected),
     /// Revokes one of them.
     Revoke(WhichToken),
 }
 
+impl TokenChange<'_> {
+    /// The action's name in the audit log.
+    const fn action(self) -> &'static str {
+        match self {
+            TokenChange::Rotate(_) => "token.rotate",
+            TokenChange::Set(..) => "token.set",
+            TokenChange::Revoke(_) => "token.revoke",
+        }
+    }
+}
+
 /// Why a token was not changed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TokenRefusal {
     /// There is none, or it belongs to another tenant.
     #[error("the tenant has no live token of this name")]
@@ -233,9 +255,11 @@ pub enum TokenRefusal {
     /// The token's state does not allow the change.
     #[error("{0}")]
     Conflict(&'static str),
+    #[error(transparent)]
+    Changed(ChangedMeanwhile),
 }
 
-/// Makes a change and records it. Returns the newest token of that name.
+/// Makes a change and records it, or its rejection. Returns the newest token of that name.
 pub async fn change(
     pool: &Pool,
     by: Manager<'_>,
@@ -256,19 +280,28 @@ pub async fn change(
             let Some(newest) = live.last() else { return Ok(Err(TokenRefusal::Missing)) };
             let mut token: Token = decoded(newest)?;
             if let Some(refusal) = refusal(by, &token, live.len() > 1, change) {
+                let (outcome, details) = (refusal.to_string(), serde_json::json!({ "tenant": token.tenant }));
+                let action =
+                    Action { actor: by.name, action: change.action(), target: name, outcome: &outcome, details };
+                audit::record(connection, &action).await?;
                 return Ok(Err(refusal));
             }
-            let (action, details) = apply(connection, &mut token, change).await?;
-            record(connection, by.name, action, name, details).await?;
+            let details = apply(connection, &mut token, change).await?;
+            record(connection, by.name, change.action(), name, details).await?;
             Ok::<_, StoreError>(Ok(token))
         })
         .await
 }
 
 fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: TokenChange<'_>) -> Option<TokenRefusal> {
+    if let TokenChange::Set(_, expected) = change
+        && let Err(changed) = expected.check(&serde_json::json!(token))
+    {
+        return Some(TokenRefusal::Changed(changed));
+    }
     let has_right_afterwards = match change {
         TokenChange::Rotate(_) => token.shared_controls,
-        TokenChange::Set(settings) => settings.shared_controls.unwrap_or(token.shared_controls),
+        TokenChange::Set(settings, _) => settings.shared_controls.unwrap_or(token.shared_controls),
         TokenChange::Revoke(_) => false,
     };
     if has_right_afterwards && !by.shared_controls {
@@ -276,7 +309,7 @@ fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: TokenChange<'_
     }
     let granted_expiry = match change {
         TokenChange::Rotate(_) => Some(token.expires_at),
-        TokenChange::Set(settings) => settings.expires_at.filter(|new| is_later(*new, token.expires_at)),
+        TokenChange::Set(settings, _) => settings.expires_at.filter(|new| is_later(*new, token.expires_at)),
         TokenChange::Revoke(_) => None,
     };
     if let Some(expires_at) = granted_expiry
@@ -290,7 +323,7 @@ fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: TokenChange<'_
             "the token has expired; set a later expiry date first, or revoke it and create a new one"
         }
         TokenChange::Rotate(_) if HiddenTenant::Shadows.matches(&token.tenant) => SHADOWS_GET_NO_TOKENS,
-        TokenChange::Set(_) if has_right_afterwards && !token.role.known().is_some_and(Role::operates) => {
+        TokenChange::Set(..) if has_right_afterwards && !token.role.known().is_some_and(Role::operates) => {
             "only tokens of role operator or admin can have shared_controls"
         }
         TokenChange::Revoke(WhichToken::Only) if has_two => {
@@ -302,12 +335,12 @@ fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: TokenChange<'_
     }))
 }
 
-/// Returns the action and its details for the audit log.
+/// Returns the details for the audit log.
 async fn apply(
     connection: &mut AsyncPgConnection,
     token: &mut Token,
     change: TokenChange<'_>,
-) -> StoreResult<(&'static str, serde_json::Value)> {
+) -> StoreResult<serde_json::Value> {
     let live = api_tokens::table
         .filter(api_tokens::name.eq(&token.name))
         .filter(api_tokens::tenant.eq(&token.tenant))
@@ -325,9 +358,9 @@ async fn apply(
                 ))
                 .execute(connection)
                 .await?;
-            Ok(("token.rotate", audit_details(token)))
+            Ok(audit_details(token))
         }
-        TokenChange::Set(settings) => {
+        TokenChange::Set(settings, _) => {
             token.shared_controls = settings.shared_controls.unwrap_or(token.shared_controls);
             token.expires_at = settings.expires_at.unwrap_or(token.expires_at);
             diesel::update(live)
@@ -337,7 +370,7 @@ async fn apply(
                 ))
                 .execute(connection)
                 .await?;
-            Ok(("token.set", audit_details(token)))
+            Ok(audit_details(token))
         }
         TokenChange::Revoke(which) => {
             let (places, label): (&[i16], _) = match which {
@@ -354,7 +387,7 @@ async fn apply(
             if let Some(label) = label {
                 details["which"] = label.into();
             }
-            Ok(("token.revoke", details))
+            Ok(details)
         }
     }
 }

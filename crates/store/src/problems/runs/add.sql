@@ -11,7 +11,6 @@
 select add_submissions(
     cause => 'submit', ids => array[{run_id}::uuid], event_ids => array[{intent_id}::uuid], tenants => array[{tenant}],
     keys => array[{run_id}::text],
-    body_hashes => array[sha256(convert_to({text}, 'UTF8'))],
     content_hashes => null, external_ids => null,
     user_ids => array[coalesce({user_id}, '(run)')],
     problem_ids => array[coalesce({problem_version}::text, '(run)')],

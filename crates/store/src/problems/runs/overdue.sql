@@ -1,4 +1,4 @@
--- Finds the runs that have not ended in time, and those that an earlier release has left parked.
+-- Finds the runs that have not ended in time.
 
 select tenant, id
 from (
@@ -7,6 +7,5 @@ from (
     where {is_run}
     offset 0
 ) run
-where state = 'parked'
-    or state in ('pending', 'judging') and created_at < clock_timestamp() - {lifetime_minutes} * interval '1 minute'
+where state in ('pending', 'judging') and created_at < clock_timestamp() - {lifetime_minutes} * interval '1 minute'
 limit {limit}

@@ -37,7 +37,6 @@ select
         from judge_attempts a
         cross join lateral (select state from submissions where id = a.submission_id offset 0) s
         where a.finished_at is null
-            and a.purpose = 'live'
             and s.state = 'judging'
     ) as at_controller,
     (select count(*) from intent) >= 100000 as is_cut_short,

@@ -9,7 +9,7 @@
 -- `from`: earliest time, or null
 -- `to`: end of the time range (exclusive), or null
 -- `typed_words`: words that must all occur in an entry or in one of its submissions
--- `also_actions`: actions that match without these words
+-- `labels`: object with what the reader sees for an action, or for a LIKE pattern of an outcome or a target
 -- `words`: the same words, folded
 
 with matching as not materialized (
@@ -23,8 +23,7 @@ with matching as not materialized (
         and ({from}::timestamptz is null or at >= {from})
         and ({to}::timestamptz is null or at < {to})
         and (
-            action = any({also_actions}::text[])
-            or cardinality({typed_words}::text[]) = 0
+            cardinality({typed_words}::text[]) = 0
             or exists (
                 select
                 -- A target that is no submission stands for the entry alone.
@@ -44,7 +43,17 @@ with matching as not materialized (
                     from (select unnest({typed_words}::text[]) as typed, unnest({words}::text[]) as word) words
                     where (
                         strpos(
-                            lower(concat_ws(' ', actor, action, target, outcome, details ->> 'reason') collate "C"),
+                            lower(concat_ws(
+                                ' ', actor, action, target, outcome, details ->> 'reason',
+                                {labels}::jsonb ->> action,
+                                {labels}::jsonb ->> case when outcome = 'done' then 'done' else 'refused' end,
+                                -- Only sentences need the patterns, which are slower.
+                                case when outcome <> 'done' or strpos(target, ' ') > 0 then (
+                                    select string_agg(value, ' ')
+                                    from jsonb_each_text({labels}::jsonb)
+                                    where outcome like key escape '' or target like key escape ''
+                                ) end
+                            ) collate "C"),
                             lower(typed collate "C")
                         ) > 0
                         or s.submission_id is not null and ({has_word})

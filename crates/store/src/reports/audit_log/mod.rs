@@ -1,5 +1,7 @@
 //! Lists and searches the audit log (`operator_actions`), which [`crate::audit`] writes.
 
+use std::collections::BTreeMap;
+
 use chrono::{DateTime, Utc};
 use diesel_async::RunQueryDsl;
 use serde::{Deserialize, Serialize};
@@ -59,8 +61,9 @@ pub struct AuditFilter {
     /// Each word of this text is part of the actor, action, target, outcome or reason, whatever the case of ASCII letters. Or the
     /// [search](crate::reports::search) finds the word in one of [`RecordedAction::submissions`], the same for all words.
     pub search: Option<String>,
-    /// Actions that match the search whatever their words, because their translation has its text.
-    pub also_actions: Vec<String>,
+    /// What the reader sees for an action, an outcome or a target, which the search also looks at. A key can have `%`
+    /// for any text. The keys `done` and `refused` stand for the two kinds of outcome.
+    pub labels: BTreeMap<String, String>,
     /// At this time or later.
     pub from: Option<DateTime<Utc>>,
     /// Before this time.
@@ -91,7 +94,7 @@ impl AuditFilter {
             to = self.to,
             limit,
             typed_words = self.search.as_deref().map(typed_words).unwrap_or_default(),
-            also_actions = &self.also_actions,
+            labels = serde_json::json!(self.labels),
             words,
             has_word = submission_has_word(tenant, words),
             submissions_max = Sql::new([], |[]| SUBMISSIONS_MAX.to_string()),

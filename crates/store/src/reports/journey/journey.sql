@@ -15,7 +15,15 @@ select json_build_object(
         where submission_id = {id} and generation = s.generation and problem_version is null
     ),
     'problem', (
-        select json_build_object('id', v.id, 'number', v.number, 'cases', v.definition -> 'cases')
+        select json_build_object(
+            'id', v.id,
+            'number', v.number,
+            'cases', v.definition -> 'cases',
+            'newer_number', (
+                select max(number) from problem_versions
+                where (tenant, problem_id) = (s.tenant, s.problem_id) and number > v.number
+            )
+        )
         from problem_versions v
         where v.id = (
             select problem_version
@@ -42,6 +50,7 @@ select json_build_object(
         from (
             select
                 s.*,
+                submission_language(s.tenant, s.id) as language,
                 (select name from display_names n where (n.tenant, n.kind, n.id) = (owner, 'user', s.user_id)) as user_name,
                 (select name from display_names n where (n.tenant, n.kind, n.id) = (owner, 'problem', s.problem_id)) as problem_name,
                 (select name from display_names n where (n.tenant, n.kind, n.id) = (owner, 'contest', s.contest_id)) as contest_name
@@ -74,7 +83,7 @@ select json_build_object(
             select json_agg(a order by a.started_at)
             from (
                 select
-                    t.judge_id, t.generation, t.purpose, t.state, t.close_reason, t.is_rescue,
+                    t.judge_id, t.generation, t.state, t.close_reason, t.is_rescue,
                     i.hostname as host,
                     t.http_status, t.answer, t.started_at, t.answered_at, t.answer_ms, t.progress, t.progress_at,
                     t.finished_at, t.deadline_at, t.duplicate_count, t.conflict_count, t.cases_done, t.cases_total
@@ -129,9 +138,9 @@ select json_build_object(
             'id', id,
             'verdict_order', verdict_order,
             'bytes', octet_length(body),
-            'content', case when octet_length(body) <= 32768 then report end
+            'content', case when octet_length(body) <= 32768 then ({with_secrets}) end
         )
-        from results
+        from results r
         where judge_id = s.verdict_judge_id
             and submission_id = {id}
             and disposition = 'applied'

@@ -25,6 +25,8 @@ json_row! {
         pub judged_at: Option<DateTime<Utc>>,
         /// The judger's word for the result of each case.
         pub cases: Vec<String>,
+        /// The time limit, as the judger has reported it with the result.
+        pub time_limit_ms: Option<serde_json::Number>,
         /// The stored request, which holds the program.
         pub request: Option<String>,
         pub version: Option<VersionRow>,

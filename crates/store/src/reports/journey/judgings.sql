@@ -77,6 +77,9 @@ select json_build_object(
     'started_at', case when j.generation = 1 then s.created_at else j.started_at end,
     'judged_at', case when j.generation = s.verdict_generation then s.judged_at else j.applied_at end,
     'cases', array(select coalesce(left(one ->> 'kind', 64), '') from jsonb_path_query(j.report, '$.result.cases[*]') one),
+    'time_limit_ms', case
+        when jsonb_typeof(j.report -> 'time_limit_ms') = 'number' then j.report -> 'time_limit_ms'
+    end,
     'request', j.body,
     'version', (
         select json_build_object('id', id, 'number', number, 'definition', definition)

@@ -37,6 +37,8 @@ json_row! {
         /// The latest display name of the contest.
         pub contest_name: Option<String>,
         pub course_id: Option<String>,
+        /// The main name of its language.
+        pub language: Option<String>,
         pub lane: String,
         pub state: OrUnknown<State>,
         /// The current generation.
@@ -68,6 +70,8 @@ json_row! {
         /// Since when it is left out of the counters.
         pub excluded_at: Option<DateTime<Utc>>,
         pub exclusion_reason: Option<String>,
+        /// Whether it's only excluded because its user is disqualified.
+        pub is_disqualified: bool,
         /// When retention last deleted its history. Lists do not read this column.
         #[serde(default)]
         pub swept_at: Option<DateTime<Utc>>,
@@ -120,8 +124,6 @@ json_row! {
     pub struct AttemptRow {
         pub judge_id: Uuid,
         pub generation: i32,
-        /// `live` or `shadow`.
-        pub purpose: String,
         pub state: OrUnknown<AttemptState>,
         /// Why it was closed.
         pub close_reason: Option<String>,
@@ -254,13 +256,17 @@ fn warnings_of<'de, D: Deserializer<'de>>(request: D) -> Result<Vec<Warning>, D:
     Ok(Option::<String>::deserialize(request)?.as_deref().map(warnings).unwrap_or_default())
 }
 
-/// A version of an uploaded problem.
-#[derive(Clone, Debug, PartialEq, Deserialize)]
-pub struct ProblemVersion {
-    pub id: Uuid,
-    pub number: i32,
-    /// The names of its cases.
-    pub cases: Vec<String>,
+json_row! {
+    /// A version of an uploaded problem.
+    #[derive(Clone, Debug, PartialEq, Deserialize)]
+    pub struct ProblemVersion {
+        pub id: Uuid,
+        pub number: i32,
+        /// The names of its cases.
+        pub cases: Vec<String>,
+        /// The number of the problem's current version, if that's a later one.
+        pub newer_number: Option<i32>,
+    }
 }
 
 json_row! {
@@ -309,7 +315,8 @@ pub async fn journeys(pool: &Pool, keys: &[JourneyKey]) -> StoreResult<Vec<Optio
         tenant = Sql::fixed("wanted.reader"),
         shadows_tenant = HiddenTenant::Shadows.of_column("wanted.reader"),
         is_hidden = HiddenTenant::Shadows.matches_column("s.tenant"),
-        owner = owner_unless_run("s.tenant")
+        owner = owner_unless_run("s.tenant"),
+        with_secrets = with_secrets()
     );
     let statement = sql!(
         "select ({journey})
@@ -323,9 +330,18 @@ pub async fn journeys(pool: &Pool, keys: &[JourneyKey]) -> StoreResult<Vec<Optio
     Ok(rows.into_iter().map(|text| text.map(|text| EncodedJourney(text.into()))).collect())
 }
 
-/// The report of a result, unless retention has removed it.
+/// The report of the result `r`, with what its problem hides from submitters.
+pub(crate) fn with_secrets() -> Sql<'static> {
+    sql_file!("with_secrets.sql")
+}
+
+/// The report of a result with its problem's `secrets`, unless retention has removed it.
 pub async fn report(pool: &Pool, result: Uuid) -> StoreResult<Option<serde_json::Value>> {
-    let statement = sql!("select report::text from results where id = {result} and report is not null", result);
+    let statement = sql!(
+        "select ({with_secrets})::text from results r where id = {result} and report is not null",
+        with_secrets = with_secrets(),
+        result
+    );
     let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.into_iter().next().map(|text| decoded(&text)).transpose()
 }

@@ -16,8 +16,6 @@ row! {
         pub id: Uuid,
         /// False for a submission that was imported without its request.
         pub has_request: bool,
-        /// The language as the request names it.
-        pub language: Option<String>,
         /// The judger's word for the result of each case.
         pub cases: Vec<String>,
     }

@@ -1,7 +1,7 @@
--- Returns for each submission its id, whether it has a request, its language, and the result of each case. The cases of
--- a very large report are left out.
+-- Returns for each submission its id, whether it has a request, and the result of each case. The cases of a very large
+-- report are left out.
 
-select s.id, q.body is not null as has_request, request_language(q.body) as language, array(
+select s.id, q.body is not null as has_request, array(
     select coalesce(left(one ->> 'kind', 64), '')
     from (
         select report

@@ -1,9 +1,10 @@
 //! The table of users by problems, computed from the submissions when it is read. A page is a range of user ids.
+//!
+//! Normally a user's best submission counts. A row in `chosen_submissions` makes one submission replace the user's
+//! earlier ones, or withholds the result.
 
 pub mod activity;
 pub mod sources;
-pub mod standings;
-mod submissions;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -12,12 +13,9 @@ use chrono::{DateTime, Utc};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 use uuid::Uuid;
 
-pub use self::submissions::{CountedSubmission, KeyedSubmission, counted_submissions, with_key_prefix};
-use crate::db::sql::{Sql, row, sql_file};
+use crate::db::sql::{Sql, row, sql, sql_file};
+use crate::reports::selection::is_kept;
 use crate::{Pool, StoreResult};
-
-/// A grading's idempotency keys are this text and a UUID of version 5.
-pub const GRADING_KEY_PREFIX: &str = "folder-";
 
 /// The timeout of a page, as in [`SETTINGS`]. A page reads far more rows than any other request.
 pub const READ_LIMIT: Duration = Duration::from_secs(10);
@@ -36,7 +34,7 @@ const READ_AHEAD: &str = "set local enable_indexscan = off;
 const HAS_EXPIRED: &str = "select removed > 0 from sweeps where kind = 'verdicts'";
 
 /// Which submissions count. At most one of contest and course is set.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct ResultFilter {
     pub contest_id: Option<String>,
     pub course_id: Option<String>,
@@ -48,6 +46,23 @@ pub struct ResultFilter {
     pub trust_submitted_at: bool,
 }
 
+impl ResultFilter {
+    /// The condition that a submission is in the filter's scope, and from its user if it has one.
+    pub fn in_scope<'a>(&'a self, tenant: &'a str) -> Sql<'a> {
+        PageQuery { tenant, filter: self, after: "", limit: 0 }.in_scope()
+    }
+
+    /// The condition that a chosen submission replaces the submission `s`, which needs a column `submitted_at`.
+    pub fn yields_to_choice<'a>(&'a self, tenant: &'a str) -> Sql<'a> {
+        let choice = self.choice(tenant);
+        sql!("exists (select from ({choice} offset 0) choice where submission_id is distinct from s.id)", choice)
+    }
+
+    fn choice<'a>(&'a self, tenant: &'a str) -> Sql<'a> {
+        sql_file!("choice.sql", tenant, deadline = self.to)
+    }
+}
+
 row! {
     /// What one user has reached in one problem.
     #[derive(Debug)]
@@ -56,12 +71,15 @@ row! {
         pub problem_id: String,
         pub score: Option<f64>,
         pub max_score: Option<f64>,
+        /// Whether the score adds up groups of several submissions.
+        pub is_combined: bool,
         pub solved_at: Option<DateTime<Utc>>,
         pub submission_id: Option<Uuid>,
         pub submitted_at: Option<DateTime<Utc>>,
         /// Counts only stored submissions.
         pub attempts: i64,
         pub is_unjudged: bool,
+        pub is_withheld: bool,
         pub last_submission_id: Option<Uuid>,
         /// Whether retention has deleted the submission that earned the result.
         pub is_expired: bool,
@@ -97,6 +115,12 @@ pub async fn read(pool: &Pool, query: PageQuery<'_>) -> StoreResult<CellPage> {
     connection.transaction(async |connection| read_in(connection, query).await).await
 }
 
+/// A text that changes whenever an operator does something that may affect the table.
+pub async fn latest_actions(pool: &Pool, tenant: &str, filter: &ResultFilter) -> StoreResult<String> {
+    let statement = sql_file!("latest_actions.sql", tenant, course_id = &filter.course_id);
+    Ok(statement.get_result(&mut pool.get().await?).await?)
+}
+
 /// Applies the settings to a new transaction. Returns whether retention has deleted any verdict.
 async fn begin_read(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
     connection.batch_execute(SETTINGS).await?;
@@ -105,10 +129,12 @@ async fn begin_read(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
 
 async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> StoreResult<CellPage> {
     let has_expired = begin_read(connection).await?;
+    let chosen_problems = query.chosen_problems(connection).await?;
 
     let users = sql_file!(
         "users.sql",
         contest_id = &query.filter.contest_id,
+        course_id = &query.filter.course_id,
         problem_id = &query.filter.problem_id,
         in_time = query.in_time(),
         in_scope = query.in_scope(),
@@ -123,8 +149,8 @@ async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> St
     connection.batch_execute(READ_AHEAD).await?;
     let cells = sql_file!(
         "cells.sql",
-        grading_prefix = GRADING_KEY_PREFIX,
-        entries = query.entries(has_expired),
+        entries = query.entries(has_expired, chosen_problems),
+        tenant = query.tenant,
         last_user = &last_user
     );
     let cells: Vec<Cell> = cells.load(connection).await?;
@@ -146,6 +172,8 @@ async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> St
     let outdated = sql_file!(
         "outdated.sql",
         problems = Vec::from_iter(problems),
+        is_kept = is_kept(),
+        yields_to_choice = query.filter.yields_to_choice(query.tenant),
         tenant = query.tenant,
         problem_id = &query.filter.problem_id,
         last_user = &last_user,
@@ -184,9 +212,17 @@ impl<'a> PageQuery<'a> {
         )
     }
 
-    fn entries(self, has_expired: bool) -> Sql<'a> {
+    async fn chosen_problems(self, connection: &mut AsyncPgConnection) -> StoreResult<Vec<String>> {
+        let statement =
+            sql!("select distinct problem_id from chosen_submissions where {in_scope}", in_scope = self.in_scope());
+        Ok(statement.load(connection).await?)
+    }
+
+    fn entries(self, has_expired: bool, chosen_problems: Vec<String>) -> Sql<'a> {
         sql_file!(
             "entries.sql",
+            choice = self.filter.choice(self.tenant),
+            chosen_problems,
             in_scope = self.in_scope(),
             has_expired,
             problem_id = &self.filter.problem_id,

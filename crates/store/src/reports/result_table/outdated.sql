@@ -1,5 +1,6 @@
 -- Returns the user and problem of each cell that has a verdict from an older version of its problem. Any submission
--- of the cell counts, because a rejudge may make it the best one.
+-- of the cell counts, because a rejudge may make it the best one. A verdict that an operator has kept doesn't,
+-- and neither does a submission that a chosen one replaces.
 --
 -- `problems`: the problems of the page
 
@@ -15,7 +16,7 @@ with changed as materialized (
 ),
 
 judged as materialized (
-    select id, user_id, problem_id, verdict_generation
+    select id, tenant, user_id, problem_id, contest_id, course_id, created_at as submitted_at, state, verdict_generation
     from submissions
     where verdict is not null
         and excluded_at is null
@@ -25,12 +26,13 @@ judged as materialized (
         and {in_scope}
 )
 
-select distinct judged.user_id, judged.problem_id
-from judged
-join changed on changed.problem_id = judged.problem_id
+select distinct s.user_id, s.problem_id
+from judged s
+join changed on changed.problem_id = s.problem_id
 -- If no problem has changed, this condition saves reading the submissions.
 where exists (select from changed)
-    and changed.version <> (
-        select problem_version from judge_requests
-        where submission_id = judged.id and generation = judged.verdict_generation
-    )
+    and case
+        when changed.version <> (
+            select problem_version from judge_requests where submission_id = s.id and generation = s.verdict_generation
+        ) then not {is_kept} and not {yields_to_choice}
+    end

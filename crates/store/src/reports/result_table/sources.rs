@@ -1,5 +1,6 @@
 //! The programs behind a table, for an export. No transaction outlasts a call.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
@@ -7,7 +8,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncC
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{GRADING_KEY_PREFIX, PageQuery, ResultFilter, begin_read};
+use super::{PageQuery, ResultFilter, begin_read};
 use crate::db::sql::{decoded, json_row, row, sql, sql_file};
 use crate::{Pool, StoreResult};
 
@@ -20,7 +21,7 @@ const READ_BYTES: i64 = 2 << 20;
 /// Which submissions of a user and problem are exported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Extent {
-    /// The graded hand-in, the one that earned the result, or else the newest.
+    /// Those that earned the result, or else the chosen or the newest one.
     Counted,
     /// Also failed, cancelled and excluded ones.
     All,
@@ -31,6 +32,8 @@ pub enum Extent {
 pub struct Contents {
     /// The stored submissions.
     pub ids: Vec<Uuid>,
+    /// Those of them that earned a result together with others.
+    pub combined: BTreeSet<Uuid>,
     pub expired: Vec<ExpiredResult>,
 }
 
@@ -73,15 +76,11 @@ async fn list_in(
     connection.batch_execute(LIST_SETTINGS).await?;
     let mut contents = Contents::default();
     if extent == Extent::Counted || has_expired {
-        let exported = sql_file!(
-            "exported.sql",
-            entries = query.entries(has_expired),
-            with_hand_ins = extent == Extent::Counted,
-            grading_prefix = GRADING_KEY_PREFIX,
-            tenant = query.tenant,
-            limit
-        );
-        for (stored_id, expired) in exported.load::<(Option<Uuid>, Option<String>)>(connection).await? {
+        let entries = query.entries(has_expired, query.chosen_problems(connection).await?);
+        let exported = sql_file!("exported.sql", entries, tenant = query.tenant, limit);
+        let rows: Vec<(Option<Uuid>, Option<String>, bool)> = exported.load(connection).await?;
+        for (stored_id, expired, is_one_of_several) in rows {
+            contents.combined.extend(stored_id.filter(|_| is_one_of_several));
             contents.ids.extend(stored_id);
             contents.expired.extend(expired.as_deref().map(decoded).transpose()?);
         }
@@ -102,20 +101,6 @@ async fn list_in(
     Ok(contents)
 }
 
-/// Records that these submissions have just given their hand-ins a grade. Deleted ones are ignored.
-pub async fn record_graded(pool: &Pool, ids: &[Uuid]) -> StoreResult<()> {
-    let statement = sql!(
-        "insert into graded_submissions (submission_id, graded_at)
-         select s.id, clock_timestamp()
-         from unnest({ids}::uuid[]) as given (id), lateral (select id from submissions where id = given.id for key share) s
-         order by s.id
-         on conflict (submission_id) do update set graded_at = excluded.graded_at",
-        ids
-    );
-    statement.execute(&mut pool.get().await?).await?;
-    Ok(())
-}
-
 row! {
     pub struct StoredSource {
         pub id: Uuid,
@@ -125,6 +110,7 @@ row! {
         pub submitted_at: DateTime<Utc>,
         pub state: String,
         pub is_excluded: bool,
+        pub is_withheld: bool,
         pub verdict: Option<String>,
         pub score: Option<f64>,
         pub language: Option<String>,

@@ -18,8 +18,16 @@ select
     (select name from display_names n where (n.tenant, n.kind, n.id) = ({tenant}, 'user', user_id)) as user_name,
     created_at as submitted_at, state,
     excluded_at is not null as is_excluded,
+    exists (
+        select
+        from chosen_submissions c
+        where (c.tenant, c.course_id, c.contest_id, c.problem_id, c.user_id)
+                = ({tenant}, coalesce(sized.course_id, ''), coalesce(sized.contest_id, ''), sized.problem_id, sized.user_id)
+            and c.submission_id = sized.id and c.is_withheld
+        offset 0
+    ) as is_withheld,
     verdict, score::float8,
-    request_language(body) as language,
+    language_of(request_language(body)) as language,
     body as request
 from sized
 where coalesce(bytes_before, 0) < {bytes_max}

@@ -1,13 +1,13 @@
 -- Lists the first users of the scope, to find where a page ends. Those with only cancelled or excluded submissions
--- are among them, so that the index of a course is enough.
+-- are among them, so that the index of a contest or course is enough.
 --
 -- `has_expired`: whether retention has deleted any verdict
 
 (
-    -- The concatenation keeps the planner from reading the whole tenant in the order of its users.
+    -- A problem has no index by user. The concatenation keeps the planner from reading the whole tenant instead.
     select distinct
         case
-            when coalesce({contest_id}::text, {problem_id}::text) is null then user_id
+            when {problem_id}::text is null or coalesce({contest_id}::text, {course_id}::text) is not null then user_id
             else user_id || ''
         end as user_id
     from submissions

@@ -1,13 +1,11 @@
 //! Values that forms offer: languages, courses, and users, problems and contests with their names.
 
-use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::RunQueryDsl;
 
 use super::fold;
 use super::words::{named, words_for_list, words_of};
 use crate::db::sql::{Sql, row, sql, sql_file};
 use crate::reports::names::NameKind;
-use crate::schema::names;
 use crate::{Pool, StoreResult};
 
 /// Of each kind.
@@ -98,8 +96,14 @@ fn scopes_in<'a>(tenant: &'a str, kind: &'a str, column: Sql<'a>, probes_max: i6
     sql_file!("scopes.sql", tenant, kind, column, probes_max)
 }
 
-/// The languages that the tenant has used.
+/// The languages that the tenant has used, by their main names.
 pub async fn languages(pool: &Pool, tenant: &str) -> StoreResult<Vec<String>> {
-    let used = names::table.filter(names::tenant.eq(tenant)).filter(names::kind.eq("language"));
-    Ok(used.select(names::id).order(names::id).limit(LANGUAGES_MAX).load(&mut pool.get().await?).await?)
+    let statement = sql!(
+        "select distinct language_of(id)
+         from (select id from names where tenant = {tenant} and kind = 'language' order by id limit {limit}) used
+         order by 1",
+        tenant,
+        limit = LANGUAGES_MAX
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
 }

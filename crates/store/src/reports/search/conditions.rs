@@ -24,7 +24,7 @@ pub const ASCII: [(&str, &str); 20] = [
     ("‐–—", "-"),
 ];
 
-/// A folded text with its Latin letters in ASCII. This is not stored, so it also holds for what older replicas index.
+/// A folded text with its Latin letters in ASCII.
 pub fn in_ascii(text: &str) -> String {
     let (mut replaced, mut from, mut to) = (text.to_owned(), String::new(), String::new());
     for (letters, plain) in ASCII {

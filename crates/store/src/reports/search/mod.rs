@@ -7,6 +7,7 @@ pub mod choices;
 pub mod conditions;
 mod counts;
 pub mod index;
+pub(crate) mod languages;
 mod text;
 pub(crate) mod words;
 
@@ -42,7 +43,7 @@ pub struct Terms {
     /// Words that are each part of the external id, or of the id or name of the user, problem or contest. Or what
     /// [`selection::look_up`] finds.
     pub text: Option<String>,
-    /// The language of the program.
+    /// Any name of the program's language.
     pub language: Option<String>,
 }
 
@@ -60,6 +61,8 @@ pub struct Search<'a> {
     terms: &'a Terms,
     /// Folded, the longest first.
     words: Vec<String>,
+    /// How the index spells the language, if one is given.
+    spellings: Option<Vec<String>>,
     /// All matches, newest first, if one of the terms is rare.
     probed: Option<Vec<Uuid>>,
     /// The index has a backlog, so matches may be missing.
@@ -76,7 +79,7 @@ impl<'a> Search<'a> {
     ) -> StoreResult<Search<'a>> {
         let mut words = words::words_of(terms.text.as_deref());
         words.sort_by_key(|word| Reverse(word.len()));
-        let mut search = Search { pool, tenant, terms, words, probed: None, is_indexing: false };
+        let mut search = Search { pool, tenant, terms, words, spellings: None, probed: None, is_indexing: false };
         if terms.is_empty() {
             return Ok(search);
         }
@@ -91,6 +94,15 @@ impl<'a> Search<'a> {
             )
             .get_result::<bool>(&mut connection)
             .await?;
+        if let Some(language) = &terms.language {
+            let statement = sql!("select {spellings}", spellings = languages::spellings_of(tenant, Some(language)));
+            search.spellings = Some(statement.get_result(&mut connection).await?);
+        }
+        // A submission has one spelling, so each needs its own lookup.
+        let language_tokens: Vec<Option<i32>> = match &search.spellings {
+            Some(spellings) => spellings.iter().map(|name| Some(text::language_token(tenant, name))).collect(),
+            None => vec![None],
+        };
         for at in 0..search.words.len().clamp(1, PROBED_WORDS_MAX) {
             let word = search.words.get(at).map_or("", String::as_str);
             let others: Vec<String> = search.words.iter().filter(|other| *other != word).cloned().collect();
@@ -98,8 +110,9 @@ impl<'a> Search<'a> {
                 "probe.sql",
                 tenant,
                 word,
-                language = &terms.language,
-                tokens = text::required_tokens(tenant, word, terms.language.as_deref()),
+                spellings = &search.spellings,
+                tokens = text::required_tokens(tenant, word),
+                language_tokens = &language_tokens,
                 candidates_max = i64::from(MATCHES_MAX),
                 other_words = &others,
                 ascii_name = words::in_ascii(sql!("search_text")),
@@ -186,7 +199,7 @@ impl<'a> Search<'a> {
         };
         let scan = sql_file!(
             "scan.sql",
-            language = &self.terms.language,
+            spellings = &self.spellings,
             scanned_max = SCANNED_MAX,
             limit = i64::from(size),
             rows,

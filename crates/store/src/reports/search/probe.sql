@@ -3,7 +3,9 @@
 -- `has_words` is the condition on `other_words`.
 --
 -- `word`: the folded word that gives the candidates, or empty
--- `tokens`: tokens of both
+-- `tokens`: its tokens
+-- `spellings`: the spellings of the language, or null for any language
+-- `language_tokens`: the token of each spelling, or one null
 
 with named as materialized (
     select kind, id
@@ -26,8 +28,12 @@ candidate as materialized (
     where n.kind = 'contest'
     union all
     select submission_id, tenant = {tenant} and strpos(search_text, {word}) > 0
-    from submission_search
-    where tokens @> {tokens}
+    from unnest({language_tokens}::int[]) as language_token, lateral (
+        select submission_id, tenant, search_text
+        from submission_search
+        where tokens @> array_remove({tokens}::int[] || language_token, null)
+        offset 0
+    ) s
     limit {candidates_max} + 1
 )
 
@@ -35,8 +41,8 @@ select case when (select count(*) from candidate) <= {candidates_max} then array
     select distinct id
     from candidate
     where is_match
-        and ({language}::text is null and cardinality({other_words}::text[]) = 0 or (
-            select ({language} is null or language = {language}) and {has_words}
+        and ({spellings}::text[] is null and cardinality({other_words}::text[]) = 0 or (
+            select ({spellings} is null or language = any({spellings})) and {has_words}
             from submission_search s
             where tenant = {tenant} and submission_id = candidate.id
         ))

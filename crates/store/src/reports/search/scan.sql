@@ -8,7 +8,7 @@ from (
     select
         submission_id,
         row_number() over (rows unbounded preceding) as place,
-        (({language}::text is null or language = {language}) and {has_words}) is true as is_match
+        (({spellings}::text[] is null or language = any({spellings})) and {has_words}) is true as is_match
     from ({rows} limit {scanned_max}) s
 ) scanned
 where is_match or place = {scanned_max}

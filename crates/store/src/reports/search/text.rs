@@ -20,21 +20,26 @@ pub fn fold(text: &str) -> String {
 
 /// The tokens under which a submission is indexed.
 pub(super) fn stored_tokens(tenant: &str, folded: &str, language: Option<&str>) -> Vec<i32> {
-    let mut tokens = [tokens(tenant, folded, 1, None), tokens(tenant, folded, 3, language)].concat();
+    let mut tokens = [tokens(tenant, folded, 1), tokens(tenant, folded, 3)].concat();
+    tokens.extend(language.map(|spelling| language_token(tenant, spelling)));
     tokens.sort_unstable();
     tokens.dedup();
     tokens
 }
 
-/// Tokens that every submission has whose external id contains this text, and that has this language.
-pub(super) fn required_tokens(tenant: &str, folded: &str, language: Option<&str>) -> Vec<i32> {
-    tokens(tenant, folded, if folded.chars().count() < 3 { 1 } else { 3 }, language)
+/// Tokens that every submission has whose external id contains this text.
+pub(super) fn required_tokens(tenant: &str, folded: &str) -> Vec<i32> {
+    tokens(tenant, folded, if folded.chars().count() < 3 { 1 } else { 3 })
 }
 
-fn tokens(tenant: &str, folded: &str, length: usize, language: Option<&str>) -> Vec<i32> {
+/// The token of every submission whose language has exactly this spelling.
+pub(super) fn language_token(tenant: &str, spelling: &str) -> i32 {
+    hash(tenant, " ".chars().chain(spelling.chars()))
+}
+
+fn tokens(tenant: &str, folded: &str, length: usize) -> Vec<i32> {
     let characters: Vec<char> = folded.chars().collect();
-    let grams = characters.windows(length).map(|gram| hash(tenant, gram.iter().copied()));
-    grams.chain(language.map(|language| hash(tenant, " ".chars().chain(language.chars())))).collect()
+    characters.windows(length).map(|gram| hash(tenant, gram.iter().copied())).collect()
 }
 
 /// FNV-1a. It covers the tenant, so that other tenants add nothing to the cost of a search.

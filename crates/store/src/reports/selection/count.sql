@@ -1,6 +1,7 @@
 -- Counts matching submissions by state and verdict, largest group first.
 --
--- `with_cancelled`: whether to include cancelled submissions even if the state filter does not name them
+-- `with_cancelled`: whether to include cancelled submissions
+-- `is_accepted`: whether the previewed command would change the submission `s`
 
 select state, verdict, count(*)
 from (
@@ -8,7 +9,7 @@ from (
     from (
         {matching}
     ) s
-    where ({with_cancelled} or s.state <> 'cancelled' or {state} = 'cancelled')
+    where ({with_cancelled} or s.state <> 'cancelled') and {is_accepted}
     limit {counted_max}
 ) counted
 group by 1, 2

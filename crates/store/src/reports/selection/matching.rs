@@ -4,6 +4,7 @@ use super::Selection;
 use super::search::{ids_beginning_with, typed_id};
 use super::windows::Range;
 use crate::db::sql::{Sql, sql, sql_file};
+use crate::reports::search::languages::has_language;
 use crate::reports::search::words::{has_words, words_of};
 
 /// How `matching.sql` scans its index.
@@ -14,6 +15,11 @@ pub(super) enum Scan {
     /// courses are few, the planner would follow it through all newer submissions of the others.
     Newest,
     All,
+}
+
+/// The condition that an operator has kept the verdict of submission `s`, which therefore isn't outdated.
+pub fn is_kept<'a>() -> Sql<'a> {
+    sql_file!("is_kept.sql")
 }
 
 impl Selection {
@@ -72,8 +78,9 @@ impl Selection {
             stuck_seconds,
             from,
             to,
-            language,
+            has_language = has_language(tenant, language.as_deref()),
             outdated,
+            is_kept = is_kept(),
             text,
             short_id = text.map(typed_id),
             first_id,

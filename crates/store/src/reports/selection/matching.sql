@@ -10,7 +10,8 @@
 -- `stuck_seconds`: seconds for which an open submission has not changed
 -- `after`: lower bound of the ids (exclusive)
 -- `before`: upper bound of the ids (exclusive)
--- `outdated`: whether the request names an older version of its problem; one in the long form matches neither value
+-- `outdated`: whether the request names an older version of its problem; a kept verdict and a request in the long
+-- form match neither value
 -- `text`: text of `q` or `search`
 -- `words`: the folded words of `search`, or none
 -- `first_id`: lowest id that begins with the text, or null
@@ -45,11 +46,7 @@ where ({user_id}::text is null or s.user_id = {user_id})
         or s.state in ('pending', 'judging')
             and s.updated_at < clock_timestamp() - {stuck_seconds} * interval '1 second'
     )
-    and ({language}::text is null or {language} = coalesce(
-        (select language from submission_search where tenant = {tenant} and submission_id = s.id),
-        -- The index may have a backlog.
-        (select request_language(body) from judge_requests where submission_id = s.id order by generation limit 1)
-    ))
+    and {has_language}
     and ({outdated}::bool is null or {outdated} = (
         select r.problem_version <> (
             select id
@@ -60,7 +57,7 @@ where ({user_id}::text is null or s.user_id = {user_id})
         )
         from judge_requests r
         where r.submission_id = s.id and r.generation = s.generation
-    ))
+    ) and not ({outdated} and {is_kept}))
     -- The matches that lists find through search_scan.sql and search/scan.sql.
     and (
         {text}::text is null

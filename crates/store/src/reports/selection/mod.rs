@@ -4,6 +4,7 @@
 //! refer to them (`open_ids.sql`). Every other scan uses the most selective index and ends after [`SCANNED_MAX`] rows.
 
 mod matching;
+pub mod narrowing;
 mod pages;
 mod preview;
 pub mod queued;
@@ -13,8 +14,9 @@ pub(crate) mod windows;
 use chrono::{DateTime, TimeDelta, Utc};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::submission::State;
+pub use matching::is_kept;
 pub use pages::{Page, page};
-pub use preview::{COUNTED_MAX, Count, Group, Preview, count, preview, rows_of};
+pub use preview::{Accepted, COUNTED_MAX, Count, Group, Preview, count, preview, preview_of, rows_of};
 pub use search::{Found, ids_beginning_with, look_up, short_id, typed_id};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -22,13 +24,16 @@ use utoipa::openapi::{ObjectBuilder, OneOfBuilder, Ref, Type};
 use uuid::Uuid;
 
 use self::matching::Scan;
-use crate::db::sql::{sql, sql_file};
-use crate::{OrUnknown, StoreResult};
+use crate::db::sql::{Sql, sql_file};
+use crate::{OrUnknown, Pool, StoreResult};
 
 /// The maximum number of rows that one request scans.
 pub const SCANNED_MAX: i64 = 50_000;
 /// The same if each row needs lookups in other tables.
 const SCANNED_WITH_LOOKUPS_MAX: i64 = 20_000;
+
+/// The maximum number of ids in a selection.
+pub const IDS_MAX: usize = 5_000;
 
 /// The state filter that matches all unfinished submissions.
 const OPEN: &str = "open";
@@ -49,7 +54,7 @@ pub fn states() -> Vec<&'static str> {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = SelectionBody, description = "A filter on submissions.")]
 pub struct Selection {
-    /// Only these submissions. You can list up to 5,000.
+    /// Only these submissions, even if they're canceled. You can list up to 5,000.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(max_items = 5_000)]
     pub ids: Option<Vec<Uuid>>,
@@ -90,11 +95,12 @@ pub struct Selection {
     /// Only submissions made before this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<DateTime<Utc>>,
-    /// Only submissions whose program has this `environment.language`.
+    /// Only submissions in this language. You can use any of its names.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub language: Option<String>,
-    /// If true, only submissions that were judged or queued with an older version of an uploaded problem. If false,
-    /// only those that use its current version.
+    /// If true, only submissions that were judged or queued with an older version of an uploaded problem, except for
+    /// verdicts that an operator kept when applying a comparison with the current version. If false, only those that
+    /// use the current version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outdated: Option<bool>,
     /// An ID to look for. It can be a complete external ID, the last 12 digits of a submission ID, or at least the
@@ -123,7 +129,11 @@ impl Selection {
 
     /// Does a command apply to a match in this state? It leaves out cancelled submissions unless it names them.
     pub fn commands(&self, state: &OrUnknown<State>) -> bool {
-        *state != State::Cancelled || self.state.as_deref() == Some("cancelled")
+        *state != State::Cancelled || self.names_cancelled()
+    }
+
+    fn names_cancelled(&self) -> bool {
+        self.ids.is_some() || self.state.as_deref() == Some("cancelled")
     }
 
     pub(crate) fn to_json(&self) -> serde_json::Value {
@@ -159,8 +169,13 @@ impl Selection {
     }
 }
 
-/// Adds up to `limit` matches after the batch's cursor as items. Returns their number and the next cursor, which is `None` once the
-/// selection is complete.
+/// Expression: what people call a batch. Its arguments are expressions for the batch's fields.
+pub(crate) fn batch_name(reason: &'static str, selection: &'static str, id: &'static str) -> Sql<'static> {
+    sql_file!("batch_name.sql", reason = Sql::fixed(reason), selection = Sql::fixed(selection), id = Sql::fixed(id))
+}
+
+/// Scans the next `limit` submissions after the batch's cursor, and adds those that match as items. Returns their
+/// number and the next cursor, which is `None` once the selection is complete.
 pub(crate) async fn add_batch_items(
     connection: &mut AsyncPgConnection,
     batch: Uuid,
@@ -169,23 +184,30 @@ pub(crate) async fn add_batch_items(
     cursor: Option<Uuid>,
     limit: i32,
 ) -> StoreResult<(usize, Option<Uuid>)> {
-    // With lookups, a scan for a few matches among millions of rows would never end within the time limit of a statement.
     let (after, before) = windows::range(selection, cursor, None);
-    let mut window_end: Option<Uuid> = None;
-    if selection.has_lookups() && selection.ids.is_none() {
-        let end = sql!(
-            "select id from submissions where tenant = {tenant} and id > {after} and id < {before}
-             order by id offset 10000 limit 1",
-            tenant,
-            after,
-            before
-        );
-        window_end = end.load::<Uuid>(connection).await?.pop();
-    }
-    let range = (after, window_end.map_or(before, |end| Uuid::from_u128(end.as_u128() + 1)));
+    let index_condition = selection.index_condition(tenant);
+    let step_end = sql_file!("step_end.sql", tenant, index_condition, after, before, limit);
+    let last_id = step_end.load::<Uuid>(connection).await?.pop();
+    let range = (after, last_id.map_or(before, |id| Uuid::from_u128(id.as_u128() + 1)));
     let matching = selection.matching(tenant, range, Scan::All);
-    let statement = sql_file!("add_batch_items.sql", matching, state = &selection.state, batch, limit);
-    let found: Vec<Uuid> = statement.load(connection).await?;
-    let is_full = i32::try_from(found.len()) == Ok(limit);
-    Ok((found.len(), if is_full { found.into_iter().max() } else { window_end }))
+    let statement = sql_file!("add_batch_items.sql", matching, with_cancelled = selection.names_cancelled(), batch);
+    Ok((statement.execute(connection).await?, last_id))
+}
+
+/// The matches that a batch hasn't selected although their version was outdated at its creation, newest first. It scans
+/// only the newest submissions, and returns at most one more than [`COUNTED_MAX`].
+pub(crate) async fn missed_by_batch(
+    pool: &Pool,
+    tenant: &str,
+    selection: &Selection,
+    batch: Uuid,
+    created_at: DateTime<Utc>,
+) -> StoreResult<Vec<Uuid>> {
+    // The statement's own test of the version implies this filter, and runs for far fewer rows.
+    let outdated = selection.outdated.filter(|is_outdated| !is_outdated);
+    let to = Some(selection.to.map_or(created_at, |to| to.min(created_at)));
+    let selection = Selection { outdated, to, ..selection.clone() };
+    let matching = selection.matching(tenant, selection.id_range(), Scan::Newest);
+    let statement = sql_file!("missed_by_batch.sql", matching, batch, created_at, limit = COUNTED_MAX + 1);
+    Ok(statement.load(&mut pool.get().await?).await?)
 }

@@ -5,10 +5,12 @@ use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::State;
 use serde::Serialize;
 use utoipa::ToSchema;
+use uuid::Uuid;
 
 use super::pages::{page, scan_end, with_open_ids};
 use super::{Scan, Selection};
-use crate::db::sql::{row, sql_file};
+use crate::db::sql::{Sql, row, sql, sql_file};
+use crate::delivery::{lifecycle, replaced_imports};
 use crate::reports::journey::SubmissionRow;
 use crate::{OrUnknown, Pool, StoreResult};
 
@@ -55,20 +57,59 @@ pub struct Preview {
     pub examples: Vec<SubmissionRow>,
     /// For a rejudge: how many of the counted submissions have no request.
     pub without_request: Option<i64>,
+    /// The selection for the command itself, [narrowed](super::narrowing) to these submissions.
+    pub narrowed: Option<Box<Selection>>,
+}
+
+/// Which of the selected submissions a command would change. It refuses the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Accepted {
+    All,
+    Excludable,
+    Includable,
+}
+
+impl Accepted {
+    /// Condition on the submission `s`. It must agree with `ExclusionChange::decide`.
+    pub(super) fn is_accepted(self) -> Sql<'static> {
+        match self {
+            Accepted::All => sql!("true"),
+            Accepted::Excludable => sql!("(s.excluded_at is null or s.is_disqualified)"),
+            Accepted::Includable => sql!(
+                "s.excluded_at is not null and not {is_replaced} and not {is_user_disqualified}",
+                is_replaced = replaced_imports::is_replaced(),
+                is_user_disqualified = lifecycle::is_user_disqualified()
+            ),
+        }
+    }
 }
 
 /// Counts a tenant's submissions that match the selection.
 pub async fn count(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<Count> {
-    Ok(count_groups(&mut *pool.get().await?, tenant, selection, true).await?.0)
+    Ok(count_groups(&mut *pool.get().await?, tenant, selection, true, Accepted::All).await?.0)
 }
 
 /// Previews the submissions that a command would affect. Cancelled ones are left out unless the selection names them.
 pub async fn preview(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<Preview> {
-    let (total, by) = count_groups(&mut *pool.get().await?, tenant, selection, false).await?;
+    preview_of(pool, tenant, selection, Accepted::All).await
+}
+
+/// Like [`preview`], but without the submissions that the command would refuse.
+pub async fn preview_of(pool: &Pool, tenant: &str, selection: &Selection, accepted: Accepted) -> StoreResult<Preview> {
+    let (total, by) = count_groups(&mut *pool.get().await?, tenant, selection, false, accepted).await?;
     let mut examples = page(pool, tenant, selection, None, EXAMPLES * 4).await?.rows;
     examples.retain(|row| selection.commands(&row.state));
+    if accepted != Accepted::All {
+        let statement = sql!(
+            "select s.id from submissions s where s.id = any({ids}) and {is_accepted}",
+            ids = Vec::from_iter(examples.iter().map(|row| row.id)),
+            is_accepted = accepted.is_accepted()
+        );
+        let ids: Vec<Uuid> = statement.load(&mut pool.get().await?).await?;
+        examples.retain(|row| ids.contains(&row.id));
+    }
     examples.truncate(usize::try_from(EXAMPLES).unwrap_or(usize::MAX));
-    Ok(Preview { total, by, examples, without_request: None })
+    Ok(Preview { total, by, examples, without_request: None, narrowed: None })
 }
 
 pub(super) async fn count_groups(
@@ -76,12 +117,19 @@ pub(super) async fn count_groups(
     tenant: &str,
     selection: &Selection,
     with_cancelled: bool,
+    accepted: Accepted,
 ) -> StoreResult<(Count, Vec<Group>)> {
+    let with_cancelled = with_cancelled || selection.names_cancelled();
     let selection = with_open_ids(connection, selection).await?;
     let range = selection.id_range();
     let matching = selection.matching(tenant, range, Scan::Newest);
-    let statement =
-        sql_file!("count.sql", matching, state = &selection.state, with_cancelled, counted_max = COUNTED_MAX + 1);
+    let statement = sql_file!(
+        "count.sql",
+        matching,
+        with_cancelled,
+        is_accepted = accepted.is_accepted(),
+        counted_max = COUNTED_MAX + 1
+    );
     let by: Vec<Group> = statement.load(connection).await?;
     let count: i64 = by.iter().map(|group| group.count).sum();
     if count <= COUNTED_MAX && scan_end(connection, tenant, &selection, range).await?.is_none() {
@@ -91,17 +139,18 @@ pub(super) async fn count_groups(
         return Ok((Count { count, is_exact: false }, by));
     }
     let matching = selection.matching(tenant, range, Scan::All);
-    let statement = sql_file!("estimate.sql", matching, state = &selection.state, with_cancelled);
+    let statement = sql_file!("estimate.sql", matching, with_cancelled, is_accepted = accepted.is_accepted());
     let plan: Vec<String> = statement.load(connection).await?;
     let estimate = plan.as_slice().first().and_then(|line| rows_of(line)).unwrap_or(0);
     Ok((Count { count: estimate.max(count), is_exact: false }, by))
 }
 
 pub(super) async fn count_without_request(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<i64> {
+    let with_cancelled = selection.names_cancelled();
     let mut connection = pool.get().await?;
     let selection = with_open_ids(&mut connection, selection).await?;
     let matching = selection.matching(tenant, selection.id_range(), Scan::Newest);
-    let statement = sql_file!("without_request.sql", matching, state = &selection.state, counted_max = COUNTED_MAX);
+    let statement = sql_file!("without_request.sql", matching, with_cancelled, counted_max = COUNTED_MAX);
     Ok(statement.get_result(&mut connection).await?)
 }
 

@@ -47,7 +47,8 @@ pub async fn preview_batch(
     let mut all = super::preview(pool, tenant, selection).await?;
     all.without_request = Some(count_without_request(pool, tenant, selection).await?);
     let Some(unfinished) = unfinished(selection) else { return Ok((all, None)) };
-    let (mut total, groups) = count_groups(&mut *pool.get().await?, tenant, &unfinished, false).await?;
+    let (mut total, groups) =
+        count_groups(&mut *pool.get().await?, tenant, &unfinished, false, super::Accepted::All).await?;
     // A submission that is being rejudged has a verdict, so the filter may match it already.
     let (matched, missed): (Vec<_>, Vec<_>) = groups
         .into_iter()

@@ -47,8 +47,8 @@ pub async fn groups(
     let statement = sql_file!(
         "count.sql",
         matching,
-        state = &selection.state,
         with_cancelled = true,
+        is_accepted = true,
         counted_max = selection.scanned_max()
     );
     let groups = statement.load(&mut connection).await?;

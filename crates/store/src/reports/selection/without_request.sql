@@ -6,7 +6,7 @@ from (
     from (
         {matching}
     ) s
-    where s.state <> 'cancelled' or {state} = 'cancelled'
+    where s.state <> 'cancelled' or {with_cancelled}
     limit {counted_max}
 ) counted
 where not exists (select from judge_requests r where r.submission_id = counted.id offset 0)

@@ -65,7 +65,7 @@ pub async fn read(
     let queue = Queue::of(last_report.as_ref(), now);
     let report = queue.fresh_report();
     let stuck = match queue {
-        Queue::Jobs(_, waiting) => waiting.lacking.clone().unwrap_or_default(),
+        Queue::Jobs(_, waiting) => waiting.lacking.clone(),
         Queue::Length(_) | Queue::Stale(_) | Queue::Unknown => BTreeMap::new(),
     };
     let statement = sql_file!(

@@ -6,6 +6,7 @@ use chrono::{DateTime, Utc};
 use diesel_async::RunQueryDsl;
 
 use crate::db::sql::sql_file;
+use crate::reports::selection::batch_name;
 use crate::{Pool, StoreResult};
 
 /// Only the newest markers of a range are read.
@@ -35,8 +36,8 @@ pub struct Marker {
     pub subject: String,
     /// Who did it.
     pub actor: Option<String>,
-    /// The reason of a rejudge.
-    pub reason: Option<String>,
+    /// What people call the subject.
+    pub name: String,
 }
 
 /// The markers of a time range, newest first. Rejudges are those of one tenant.
@@ -46,18 +47,19 @@ pub async fn list(
     tenant: &str,
     lane: Option<&str>,
 ) -> StoreResult<Vec<Marker>> {
-    type Row = (DateTime<Utc>, String, String, Option<String>, Option<String>);
+    type Row = (DateTime<Utc>, String, String, Option<String>, String);
+    let name = batch_name("details ->> 'reason'", "details -> 'selection'", "target");
     let statement =
-        sql_file!("markers.sql", start = range.start, end = range.end, tenant, lane, markers_max = MARKERS_MAX);
+        sql_file!("markers.sql", name, start = range.start, end = range.end, tenant, lane, markers_max = MARKERS_MAX);
     let rows: Vec<Row> = statement.load(&mut pool.get().await?).await?;
-    let marker = |(at, action, subject, actor, reason): Row| {
+    let marker = |(at, action, subject, actor, name): Row| {
         let kind = match &*action {
             "version" => MarkerKind::Version,
             "lane.pause" => MarkerKind::Pause,
             "lane.resume" => MarkerKind::Resume,
             _ => MarkerKind::Rejudge,
         };
-        Marker { at, kind, subject, actor, reason }
+        Marker { at, kind, subject, actor, name }
     };
     Ok(rows.into_iter().map(marker).collect())
 }

@@ -4,7 +4,7 @@
 -- `tenant`: the tenant whose rejudges are listed
 -- `lane`: the lane whose pauses are listed, or null for all
 
-select at, action, target, actor, details ->> 'reason'
+select at, action, target, actor, case when action = 'rejudge_batch.create' then {name} else target end
 from operator_actions
 where at >= {start}
     and at < {end}
@@ -14,7 +14,7 @@ where at >= {start}
         or action = 'rejudge_batch.create' and tenant = {tenant}
     )
 union all
-select at, 'version', version, null, null
+select at, 'version', version, null, version
 from version_changes
 where at >= {start} and at < {end}
 order by at desc

@@ -1,10 +1,12 @@
 -- Returns a user's `ScopeCounts` for the whole tenant, and for each contest and course. The counters of a contest or
 -- course leave out compile errors.
+--
+-- `is_counted`: condition on the submissions that the column `submissions` counts
 
 select kind, id, sum(stored)::bigint as submissions, greatest(sum(counted), 0)::bigint as expired
 from (
     select
-        scope.kind, scope.id, 1 as stored,
+        scope.kind, scope.id, ({is_counted})::int as stored,
         -(verdict is not null and excluded_at is null and (kind = 'all' or not starts_with(verdict, 'compile_')))::int
             as counted
     from submissions

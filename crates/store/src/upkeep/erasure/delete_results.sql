@@ -1,4 +1,4 @@
--- Deletes the accepts and scores that outlive their submissions, and returns their number.
+-- Deletes the accepts, scores and other records that outlive their submissions, and returns their number.
 --
 -- `has_scope`: whether the user stays in the rest of the tenant
 -- `deltas`: id for the counter deltas
@@ -9,6 +9,18 @@ with accepts as (
 
 scores as (
     delete from counted_scores where {of_user} and {in_scope} returning submission_id
+),
+
+chosen as (
+    delete from chosen_submissions where {of_user} and {in_scope} returning 1
+),
+
+handed_in as (
+    delete from hand_ins where {of_user} and {in_scope} returning 1
+),
+
+disqualified as (
+    delete from disqualifications where {of_user} and {in_scope} returning 1
 ),
 
 gone as (
@@ -36,4 +48,5 @@ deltas as (
     having count(*) > 0
 )
 
-select count(*) from gone
+select (select count(*) from gone) + (select count(*) from chosen) + (select count(*) from handed_in)
+    + (select count(*) from disqualified)

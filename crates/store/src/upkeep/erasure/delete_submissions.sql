@@ -26,6 +26,13 @@ comparisons as (
     update rejudge_items
     set state = 'cancelled', verdict_after = null, score_after = null, updated_at = clock_timestamp()
     where state = 'judged' and shadow_id is not null and (submission_id = any({ids}) or shadow_id = any({ids}))
+    returning batch_id
+),
+
+outdated_counts as (
+    update rejudge_batches
+    set item_counts = null, updated_at = clock_timestamp()
+    where id = any(array(select batch_id from comparisons)) and finished_at is not null
 ),
 
 keys_of_rejudges as (

@@ -5,6 +5,9 @@
 select
     exists (select from submissions where {is_erased})
     or exists ({only_logged})
+    or exists (select from chosen_submissions where {of_user} and {in_scope})
+    or exists (select from hand_ins where {of_user} and {in_scope})
+    or exists (select from disqualifications where {of_user} and {in_scope})
     or {scope_kind}::text is null and (
         exists (select from user_stats_now where {of_user})
         or exists (select from names where (tenant, kind, id) = ({tenant}, 'user', {user_id}))

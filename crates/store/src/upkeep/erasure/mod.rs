@@ -11,8 +11,8 @@ pub mod recent;
 use std::time::Duration;
 
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
-use judge_relay_judging::job::Feature;
 use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::controller::judge::JudgeKind;
 use serde_json::json;
 use uuid::Uuid;
 
@@ -106,7 +106,7 @@ async fn apply_settings(connection: &mut AsyncPgConnection) -> StoreResult<()> {
 }
 
 pub async fn remaining(pool: &Pool, user: UserInScope<'_>) -> StoreResult<Remaining> {
-    let by_scope = sql_file!("count.sql", tenant = user.tenant, user_id = user.user_id);
+    let by_scope = sql_file!("count.sql", tenant = user.tenant, user_id = user.user_id, is_counted = sql!("true"));
     let hidden = sql!(
         "select count(*) from submissions where tenant <> {tenant} and {is_erased}",
         tenant = user.tenant,
@@ -124,6 +124,33 @@ pub async fn remaining(pool: &Pool, user: UserInScope<'_>) -> StoreResult<Remain
             let expired = total.map_or(0, |row| row.expired);
             scopes.retain(|row| if user.scope().is_some() { is_total(row) } else { !is_total(row) });
             Ok(Remaining { submissions, expired, shadows_and_runs: hidden.get_result(connection).await?, scopes })
+        })
+        .await
+}
+
+/// What an erasure in one contest or course leaves of the user.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Elsewhere {
+    /// Including those without a contest or course.
+    pub submissions: i64,
+    pub scopes: Vec<ScopeCounts>,
+}
+
+pub async fn elsewhere(pool: &Pool, user: UserInScope<'_>) -> StoreResult<Elsewhere> {
+    let Some(erased) = user.scope() else { return Ok(Elsewhere::default()) };
+    let is_counted = sql!("({in_scope}) is not true", in_scope = user.in_scope());
+    let by_scope = sql_file!("count.sql", tenant = user.tenant, user_id = user.user_id, is_counted);
+    let mut connection = pool.get().await?;
+    connection.expect_statements_up_to(STATEMENT_LIMIT);
+    connection
+        .transaction(async |connection| {
+            apply_settings(connection).await?;
+            let mut scopes: Vec<ScopeCounts> = by_scope.load(connection).await?;
+            let submissions = scopes.iter().find(|row| row.kind == "all").map_or(0, |row| row.submissions);
+            scopes.retain(|row| {
+                row.kind != "all" && (&*row.kind, &*row.id) != erased && row.submissions + row.expired > 0
+            });
+            Ok(Elsewhere { submissions, scopes })
         })
         .await
 }
@@ -169,7 +196,7 @@ pub async fn step(pool: &Pool, user: UserInScope<'_>, by: &str) -> StoreResult<S
     if cancel_open(pool, user, by).await? || exclude_counted(pool, user, by).await? {
         return Ok(Step::Progress { deleted: 0 });
     }
-    let is_judger = controller::features(pool).await?.is_some_and(|features| features.has(Feature::Jobs));
+    let is_judger = controller::judge(pool).await? == Some(JudgeKind::Judger);
     let retry_seconds = if is_judger { JUDGER_RETRY_SECONDS } else { HENG_RETRY_SECONDS };
     let mut connection = pool.get().await?;
     connection.expect_statements_up_to(STATEMENT_LIMIT);

@@ -190,6 +190,21 @@ const KINDS: &[Kind] = &[
             )
         },
     },
+    // The other rows are deleted with their submissions.
+    Kind {
+        table: "hand_ins",
+        days: |keep| keep.submissions,
+        sql: |days, limit| {
+            sql!(
+                "delete from hand_ins where ctid = any(array(
+                 select ctid from hand_ins
+                 where submission_id is null and graded_at < (select clock_timestamp() - {days} * interval '1 day')
+                 limit {limit}))",
+                days,
+                limit
+            )
+        },
+    },
     // Items are deleted before their batch or replay, because a cascade could hit a million rows.
     Kind {
         table: "rejudge_items",

@@ -13,6 +13,7 @@ use self::reader::Statement;
 use crate::harness::database::TestDatabase;
 
 const STORE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/crates/store/src");
+const GRADING_STORE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/crates/grading-operations/src/store");
 
 /// The file or folder, and the beginning, of the places whose text is known only at run time. Tests must run these.
 const COMPUTED: [(&str, &str); 5] = [
@@ -25,7 +26,9 @@ const COMPUTED: [(&str, &str); 5] = [
 
 fn store_code() -> Code {
     let mut code = Code::default();
-    code.read(Path::new(STORE), &Path::new(STORE).join("db/sql"));
+    for folder in [STORE, GRADING_STORE] {
+        code.read(Path::new(folder), &Path::new(STORE).join("db/sql"));
+    }
     code
 }
 
@@ -45,11 +48,11 @@ async fn every_statement_prepares() {
     assert!(statements.len() > 400, "only {} statements were found", statements.len());
     let mut problems = BTreeSet::new();
     for Statement { call, texts } in statements {
-        let path = call.path.strip_prefix(STORE).unwrap();
+        let path = call.path.strip_prefix(STORE).unwrap_or(&call.path);
         if COMPUTED.iter().any(|(place, beginning)| path.starts_with(place) && call.onward.starts_with(beginning)) {
             continue;
         }
-        let place = format!("crates/store/src/{}:{}", path.display(), call.line);
+        let place = format!("{}:{}", call.path.display(), call.line);
         if texts.is_empty() {
             problems.insert(format!("{place}: its text was not found; use a literal, or list it in COMPUTED"));
         }

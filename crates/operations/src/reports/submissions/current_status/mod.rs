@@ -108,8 +108,7 @@ pub fn current_status(journey: &Journey) -> CurrentStatus {
 
 /// The attempt whose result is awaited.
 pub fn live_attempt(journey: &Journey) -> Option<&AttemptRow> {
-    let is_live =
-        |attempt: &&AttemptRow| attempt.purpose == "live" && attempt.state.known().is_some_and(AttemptState::is_live);
+    let is_live = |attempt: &&AttemptRow| attempt.state.known().is_some_and(AttemptState::is_live);
     journey.attempts.iter().rfind(is_live)
 }
 

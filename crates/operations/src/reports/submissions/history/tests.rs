@@ -21,6 +21,7 @@ pub fn journey(state: &str) -> Journey {
         problem_name: None,
         contest_name: None,
         course_id: None,
+        language: None,
         lane: "default".to_owned(),
         state: OrUnknown::named(state),
         generation: 1,
@@ -39,6 +40,7 @@ pub fn journey(state: &str) -> Journey {
         judged_at: (state == "judged").then(|| later(-1)),
         excluded_at: None,
         exclusion_reason: None,
+        is_disqualified: false,
         swept_at: None,
     };
     let (intents, attempts, results, dead_letters) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
@@ -89,7 +91,6 @@ pub fn attempt(state: &str) -> AttemptRow {
     AttemptRow {
         judge_id: Uuid::from_u128(7),
         generation: 1,
-        purpose: "live".to_owned(),
         state: OrUnknown::named(state),
         close_reason: None,
         cases: None,

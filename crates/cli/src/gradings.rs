@@ -1,0 +1,200 @@
+//! `gradings`: the stored gradings, which `submissions submit` makes.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use chrono::SecondsFormat;
+use clap::{ArgAction, Args, Subcommand};
+use judge_relay_grading::grades::assignment::Policy;
+use judge_relay_grading::grades::table::Need;
+use judge_relay_grading::output_file::are_separate;
+use judge_relay_grading_operations::stored::{self, Filling, GradingKey, GradingSummary, ReadOptions, StoredGrading};
+use judge_relay_grading_operations::{Limits, table_as_csv};
+use judge_relay_judging::encoding::Encoding;
+use judge_relay_operations::common::fields::parse_id;
+use judge_relay_operations::common::shell;
+use judge_relay_operations::{OperationError, Outcome, Session};
+use serde_json::json;
+
+use super::operation::{self, CommandOutput, Operation, refused, table};
+use super::submit_folder::files::Files;
+use super::submit_folder::read_gradebook;
+use super::submit_folder::report::{problem_line, table_text, visible_lines, warning_json, warning_text};
+
+/// What to do.
+#[derive(Args)]
+#[command(after_help = operation::HELP)]
+pub struct Arguments {
+    #[command(flatten)]
+    operation: Operation,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Subcommand)]
+enum Verb {
+    /// List the 1,000 most recent gradings.
+    List {
+        /// List only the gradings of this problem.
+        #[arg(long, value_name = "ID", value_parser = parse_id)]
+        problem: Option<String>,
+        /// List only the gradings in this course.
+        #[arg(long, value_name = "ID", value_parser = parse_id)]
+        course: Option<String>,
+    },
+    /// Show the grades, write the feedback or fill in a gradebook, without the download.
+    ///
+    /// The grades and the feedback come from each submission's current verdict. The exit code is 1 if a hand-in doesn't
+    /// have a grade.
+    Show(Show),
+    /// Delete a grading.
+    ///
+    /// Its submissions stay, and those that it replaced count in the results again.
+    Delete(Which),
+}
+
+#[derive(Args)]
+struct Which {
+    /// The problem's ID.
+    #[arg(value_parser = parse_id)]
+    problem: String,
+    /// The course that the grading was made for.
+    #[arg(long, value_name = "ID", value_parser = parse_id)]
+    course: Option<String>,
+    /// The contest that the grading was made for.
+    #[arg(long, value_name = "ID", value_parser = parse_id)]
+    contest: Option<String>,
+}
+
+#[derive(Args)]
+struct Show {
+    #[command(flatten)]
+    which: Which,
+    /// Print this student's feedback instead of the grades.
+    #[arg(long, value_name = "ID", conflicts_with_all = ["grades", "feedback"])]
+    user: Option<String>,
+    /// Moodle's grading worksheet or a gradebook export from Canvas. The command doesn't modify this file.
+    #[arg(long, value_name = "FILE", requires = "grades")]
+    gradebook: Option<PathBuf>,
+    /// Write a copy of --gradebook to this file, with the grades filled in. Without --gradebook, write the table of
+    /// grades as CSV.
+    #[arg(long, value_name = "FILE")]
+    grades: Option<PathBuf>,
+    /// The column of --gradebook to put the grades in. For Canvas, this defaults to the column with the same name as
+    /// the problem.
+    #[arg(long, value_name = "NAME", requires = "gradebook")]
+    column: Option<String>,
+    /// Scale the problem's points to the assignment's maximum in --gradebook.
+    #[arg(long, requires = "gradebook")]
+    scale: bool,
+    /// Keep the grades in --gradebook that you've entered or changed by hand. Set this to false to overwrite them.
+    #[arg(long, value_name = "BOOL", requires = "gradebook", action = ArgAction::Set, default_value_t = true)]
+    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    keep_grades: bool,
+    /// The encoding of --gradebook if it isn't valid UTF-8, such as gbk or windows-1252.
+    #[arg(long, requires = "gradebook")]
+    encoding: Option<Encoding>,
+    /// Confirm that the problem is right although it isn't proven. This releases the withheld grades.
+    #[arg(long)]
+    write_zeros: bool,
+    /// Write a text file for each hand-in to this folder, or to a zip if the name ends in .zip.
+    #[arg(long, value_name = "FOLDER_OR_ZIP")]
+    feedback: Option<PathBuf>,
+}
+
+pub(super) fn gradings(arguments: &Arguments) -> ExitCode {
+    let list_command = shell::command("gradings list", &arguments.operation.tenant);
+    let missing = format!("this problem has no stored grading with this --course and --contest; see `{list_command}`");
+    arguments.operation.operate(async |session| {
+        let output = match &arguments.verb {
+            Verb::List { problem, course } => list(session, problem.as_deref(), course.as_deref()).await,
+            Verb::Show(arguments) => show(session, arguments).await,
+            Verb::Delete(which) => delete(session, which).await,
+        };
+        output.map_err(|error| error.if_missing(missing))
+    })
+}
+
+impl Which {
+    fn key(&self) -> GradingKey {
+        let Which { problem, course, contest } = self;
+        GradingKey { problem_id: problem.clone(), course_id: course.clone(), contest_id: contest.clone() }
+    }
+}
+
+async fn list(session: Session<'_>, problem: Option<&str>, course: Option<&str>) -> Outcome<CommandOutput> {
+    let gradings = stored::list(session, problem, course).await?;
+    let row = |one: &GradingSummary| {
+        vec![
+            one.problem_id.clone(),
+            one.course_id.clone().unwrap_or_default(),
+            one.contest_id.clone().unwrap_or_default(),
+            one.hand_ins.to_string(),
+            one.graded_at.to_rfc3339_opts(SecondsFormat::Secs, true),
+        ]
+    };
+    let rows = Vec::from_iter(gradings.iter().map(row));
+    Ok(CommandOutput::of(&gradings, table(&["problem", "course", "contest", "hand-ins", "graded"], &rows), true))
+}
+
+async fn delete(session: Session<'_>, which: &Which) -> Outcome<CommandOutput> {
+    stored::delete(session, &which.key()).await?;
+    Ok(CommandOutput { json: json!({ "deleted": true }), text: "The grading is deleted.".to_owned(), is_done: true })
+}
+
+async fn show(session: Session<'_>, arguments: &Show) -> Outcome<CommandOutput> {
+    let Show { gradebook, grades, feedback, user, .. } = arguments;
+    let paths = Vec::from_iter([gradebook, grades, feedback].into_iter().flatten());
+    if (1..paths.len()).any(|at| paths[..at].iter().any(|other| !are_separate(paths[at], other))) {
+        return Ok(refused("--gradebook, --grades and --feedback must be separate files or folders".to_owned()));
+    }
+    let filling = gradebook.as_deref().map(read_gradebook).transpose()?.map(|file| Filling {
+        file,
+        encoding: arguments.encoding,
+        column: arguments.column.clone(),
+        policy: Policy { scales: arguments.scale, keeps_grades: arguments.keep_grades },
+    });
+    let options = ReadOptions {
+        filling,
+        with_feedback: feedback.is_some() || user.is_some(),
+        confirms: arguments.write_zeros,
+        limits: Limits::COMMAND,
+    };
+    let grading = stored::read(session, &arguments.which.key(), &options).await?;
+    match user {
+        Some(user) => feedback_of(&grading, user),
+        None => grades_of(grading, arguments),
+    }
+}
+
+fn feedback_of(grading: &StoredGrading, user: &str) -> Outcome<CommandOutput> {
+    let missing = || OperationError::NotNow(format!("this grading has no feedback for the user {user:?}"));
+    let file = grading.feedback.files.iter().find(|file| file.user == user).ok_or_else(missing)?;
+    let json = json!({ "user_id": user, "feedback": file.text });
+    Ok(CommandOutput { json, text: file.text.trim_end().to_owned(), is_done: true })
+}
+
+fn grades_of(mut grading: StoredGrading, arguments: &Show) -> Outcome<CommandOutput> {
+    if let Some(target) = arguments.grades.as_ref().filter(|_| grading.gradebook.is_none()) {
+        let unwritable = |error| OperationError::NotNow(format!("{} cannot be written: {error}", target.display()));
+        judge_relay_grading::output_file::write(target, table_as_csv(&grading.hand_ins).as_bytes())
+            .map_err(unwritable)?;
+    }
+    let json = json!({
+        "problem": grading.problem, "graded_at": grading.graded_at, "statistics": grading.statistics,
+        "hand_ins": grading.hand_ins, "doubted_cases": grading.doubted_cases,
+        "problem_warnings": Vec::from_iter(grading.warnings.iter().map(warning_json)),
+    });
+    grading.hand_ins.sort_by_key(|row| row.need);
+    let statistics = visible_lines(&[vec![problem_line(&grading.problem)], grading.statistics.lines()].concat());
+    let without_grade = grading.hand_ins.iter().filter(|row| row.need == Need::Grade).count();
+    let paragraphs = grading.warnings.iter().map(warning_text).chain([statistics, table_text(&grading.hand_ins)]);
+    let text = Vec::from_iter(paragraphs).join("\n\n");
+    let files = Files {
+        platform: grading.platform,
+        gradebook: grading.gradebook.as_ref().zip(arguments.grades.as_deref()),
+        feedback: arguments.feedback.as_deref().map(|target| (&grading.feedback, target)),
+        without_grade,
+    };
+    Ok(files.write(CommandOutput { json, text, is_done: without_grade == 0 }))
+}

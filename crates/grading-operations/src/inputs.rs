@@ -1,0 +1,146 @@
+//! Reads the hand-ins and the gradebook that the options name. Any error comes before the first submission.
+
+use std::fmt::Display;
+
+use judge_relay_grading::download::platforms::{Layout, MOODLE, Platform};
+use judge_relay_grading::download::{Download, DownloadError};
+use judge_relay_grading::gradebook::{self, ColumnChoice, Gradebook};
+use judge_relay_grading::hand_ins::files::Found;
+use judge_relay_grading::hand_ins::namesakes::have_real_names;
+use judge_relay_grading::hand_ins::selection::{Selection, SelectionError, Selector, layout_of, paths_of, platform_of};
+use judge_relay_judging::problem::scoring::{self, Points};
+use judge_relay_operations::common::retry::again;
+use judge_relay_operations::{OperationError, Outcome, Session};
+use judge_relay_package::Input;
+use judge_relay_store::problems::Version;
+
+use super::large_zips::LargeZips;
+use super::limits::Excess;
+use super::options::{Options, Origin, Progress};
+use super::run::Run;
+use super::store::submissions::counted_submissions;
+
+pub(super) struct Inputs {
+    pub download: Download,
+    /// Only for a platform's download.
+    pub layout: Option<&'static Layout>,
+    pub found: Found,
+    pub gradebook: Option<Gradebook>,
+}
+
+impl Inputs {
+    pub async fn read(run: &Run<'_>, hand_ins: Input) -> Outcome<Inputs> {
+        let Options { template, pattern, limits, .. } = run.options;
+        let is_uploaded = matches!(hand_ins, Input::Uploaded(_));
+        let open = || Download::open(hand_ins, limits.unpacked_bytes, run.options.encoding);
+        let mut download = run.time.spend(open).await?.map_err(|error| bad_download(&error, is_uploaded))?;
+        if run.options.origin != Origin::Teacher {
+            download.enter_outer_folders();
+        }
+        let layout = read_layout(run, &download, is_uploaded).await?;
+        if run.options.origin == Origin::AnyPlatform && layout.is_none() && pattern.is_none() {
+            download.enter_collection();
+        }
+        let gradebook = read_gradebook(run, layout).await?;
+        let mut large_zips = LargeZips::default();
+        if is_uploaded {
+            check_earlier_submissions(run).await?;
+            large_zips = LargeZips::empty(&download, limits, &run.time).await?;
+        }
+        let selector = Selector {
+            layout,
+            pattern: pattern.as_ref(),
+            is_language_given: template.language.is_some(),
+            extensions: &run.extensions,
+            enrolled: &gradebook.as_ref().map(Gradebook::names).unwrap_or_default(),
+        };
+        let Selection { mut found, hint } = run.time.spend(|| selector.select(&download)).await?.map_err(refusal)?;
+        large_zips.explain(&mut found, limits);
+        if found.hand_ins.len() > limits.hand_ins {
+            return Err(Excess::HandIns(limits.hand_ins).into());
+        }
+        if let Some(hint) = hint {
+            run.report(Progress::Hint(hint));
+        }
+        if let Some((gradebook, file)) = gradebook.as_ref().zip(run.options.gradebook.as_ref()) {
+            gradebook.check_download(&file.name, &download, &found).map_err(refusal)?;
+        }
+        Ok(Inputs { download, layout, found, gradebook })
+    }
+}
+
+async fn read_layout(run: &Run<'_>, download: &Download, is_uploaded: bool) -> Outcome<Option<&'static Layout>> {
+    let platform = match run.options.origin {
+        Origin::Teacher => return Ok(None),
+        Origin::Platform(platform) => platform,
+        Origin::AnyPlatform => match platform_of(download) {
+            Some(platform) => platform,
+            None if run.options.gradebook.is_some() => return Err(refusal(SelectionError::NoPlatform)),
+            None => return Ok(None),
+        },
+    };
+    let layout = layout_of(download, platform).map_err(|error| bad_layout(&error, is_uploaded))?;
+    if platform == Platform::Moodle
+        && layout.is_anonymous
+        && let Some(worksheet) = read_gradebook(run, Some(&MOODLE)).await?
+        && have_real_names(&paths_of(download), &worksheet.names())
+    {
+        return Ok(Some(&MOODLE));
+    }
+    Ok(Some(layout))
+}
+
+async fn read_gradebook(run: &Run<'_>, layout: Option<&'static Layout>) -> Outcome<Option<Gradebook>> {
+    let Options { template, encoding, column, policy, limits, .. } = run.options;
+    let Some((file, layout)) = run.options.gradebook.as_ref().zip(layout) else { return Ok(None) };
+    let options = gradebook::Options {
+        layout,
+        column: ColumnChoice { name: column.as_deref(), problem: &template.problem },
+        problem_points: run.current_version().await?.as_ref().and_then(points_of),
+        policy: *policy,
+    };
+    Gradebook::read(&file.name, &file.content, *encoding, limits.gradebook_cells, options).map(Some).map_err(refusal)
+}
+
+async fn check_earlier_submissions(run: &Run<'_>) -> Outcome<()> {
+    let Session { pool, tenant, .. } = run.session;
+    let submissions = run.options.limits.earlier_submissions;
+    let users = run.options.limits.earlier_users;
+    let read = async || counted_submissions(pool, tenant, &run.filter, submissions.saturating_add(1)).await;
+    let earlier = again(read).await?;
+    if earlier.len() > submissions || earlier.chunk_by(|one, other| one.user_id == other.user_id).count() > users {
+        return Err(Excess::Earlier { submissions, users }.into());
+    }
+    Ok(())
+}
+
+/// `None` for a pass-fail problem.
+pub(super) fn points_of(version: &Version) -> Option<Points> {
+    let groups = &version.definition.groups;
+    (!groups.is_empty()).then(|| scoring::max_score(groups))
+}
+
+/// Whoever has uploaded the files may have no shell, and gets no advice for the command line.
+fn bad_download(error: &DownloadError, is_uploaded: bool) -> OperationError {
+    match error {
+        DownloadError::BadZip { .. } if !is_uploaded => refusal(format!("{error}, or unpack it and grade the folder")),
+        _ => refusal(error),
+    }
+}
+
+fn bad_layout(error: &SelectionError, is_uploaded: bool) -> OperationError {
+    match error {
+        SelectionError::CanvasQuiz(_) if is_uploaded => {
+            refusal(format!("{error}. Collect the programs in an assignment instead"))
+        }
+        SelectionError::CanvasQuiz(question) => refusal(format!(
+            "{error}. To grade its question {question}, replace --platform by \
+             --pattern '(?<name>[^/]*?)(?<user>\\d+)_question_{question}_\\d+_.+'"
+        )),
+        _ => refusal(error),
+    }
+}
+
+pub(super) fn refusal(error: impl Display) -> OperationError {
+    OperationError::NotNow(error.to_string())
+}

@@ -1,0 +1,207 @@
+//! The stored gradings. Each is the set of rows in `hand_ins` with one problem, course and contest.
+
+use chrono::{DateTime, Utc};
+use diesel_async::RunQueryDsl;
+use judge_relay_operations::delivery::submissions::from_file::Template;
+use judge_relay_store::db::sql::{Sql, row, sql, sql_file};
+use judge_relay_store::reports::result_table::ResultFilter;
+use judge_relay_store::{Pool, StoreResult};
+use serde::Serialize;
+use serde_json::Value;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+/// What identifies a stored grading in its tenant.
+#[derive(Clone, Debug, Default)]
+pub struct GradingKey {
+    pub problem_id: String,
+    pub course_id: Option<String>,
+    pub contest_id: Option<String>,
+}
+
+impl GradingKey {
+    /// Selects the problem's results in the contest or course.
+    pub(crate) fn result_filter(&self) -> ResultFilter {
+        let GradingKey { problem_id: problem, course_id: course, contest_id: contest } = self.clone();
+        Template { problem, course, contest, ..Template::default() }.result_filter()
+    }
+
+    pub(super) fn course(&self) -> &str {
+        self.course_id.as_deref().unwrap_or_default()
+    }
+
+    pub(super) fn contest(&self) -> &str {
+        self.contest_id.as_deref().unwrap_or_default()
+    }
+
+    /// Condition on `hand_ins` or `chosen_submissions`.
+    fn of_grading<'a>(&'a self, tenant: &'a str) -> Sql<'a> {
+        sql!(
+            "(tenant, course_id, contest_id, problem_id) = ({tenant}, {course_id}, {contest_id}, {problem_id})",
+            tenant,
+            course_id = self.course(),
+            contest_id = self.contest(),
+            problem_id = &self.problem_id
+        )
+    }
+}
+
+row! {
+    /// A stored grading, which has the latest hand-in of each student for a problem in a course or contest.
+    #[derive(Serialize, ToSchema)]
+    pub struct GradingSummary {
+        pub problem_id: String,
+        pub course_id: Option<String>,
+        pub contest_id: Option<String>,
+        /// The number of hand-ins.
+        pub hand_ins: i64,
+        /// When a hand-in was last graded.
+        pub graded_at: DateTime<Utc>,
+    }
+}
+
+/// The newest gradings. Each field of the filter that's set must match.
+pub async fn list(
+    pool: &Pool,
+    tenant: &str,
+    problem_id: Option<&str>,
+    course_id: Option<&str>,
+    limit: i64,
+) -> StoreResult<Vec<GradingSummary>> {
+    let statement = sql!(
+        "select problem_id, nullif(course_id, '') as course_id, nullif(contest_id, '') as contest_id,
+                count(*) as hand_ins, max(graded_at) as graded_at
+         from hand_ins h
+         where tenant = {tenant} and details is not null
+             and ({problem_id}::text is null or problem_id = {problem_id})
+             and ({course_id}::text is null or course_id = {course_id})
+         group by h.course_id, h.contest_id, h.problem_id
+         order by max(graded_at) desc
+         limit {limit}",
+        tenant,
+        problem_id,
+        course_id,
+        limit
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
+}
+
+row! {
+    pub struct StoredHandIn {
+        pub user_id: String,
+        pub submission_id: Option<Uuid>,
+        pub graded_at: DateTime<Utc>,
+        /// `None` if only an earlier release has graded the student.
+        pub details: Option<String>,
+        /// In millionths of a point.
+        pub written_grades: Vec<i64>,
+        pub earlier_scores: Value,
+        pub cleared_version: Option<Uuid>,
+        /// Whether the results mark its grade as withheld.
+        pub is_withheld: bool,
+    }
+}
+
+/// The most recently graded come first.
+pub async fn read(pool: &Pool, tenant: &str, key: &GradingKey) -> StoreResult<Vec<StoredHandIn>> {
+    let statement = sql!(
+        "select user_id, h.submission_id, graded_at, details, written_grades, earlier_scores, cleared_version,
+                is_withheld is true as is_withheld
+         from hand_ins h left join chosen_submissions using (tenant, course_id, contest_id, problem_id, user_id)
+         where {of_grading} order by graded_at desc, user_id",
+        of_grading = key.of_grading(tenant)
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
+}
+
+pub struct NewHandIn {
+    pub user_id: String,
+    pub submission_id: Option<Uuid>,
+    pub is_withheld: bool,
+    /// An outdated verdict whose grade was withheld stays withheld.
+    pub is_outdated: bool,
+    pub details: String,
+}
+
+/// There's at most one hand-in for each user. `cleared_version` is the version for which their download is cleared.
+pub async fn store(
+    pool: &Pool,
+    tenant: &str,
+    key: &GradingKey,
+    hand_ins: &[NewHandIn],
+    cleared_version: Option<Uuid>,
+) -> StoreResult<()> {
+    let statement = sql_file!(
+        "store_hand_ins.sql",
+        user_ids = Vec::from_iter(hand_ins.iter().map(|one| one.user_id.as_str())),
+        submission_ids = Vec::from_iter(hand_ins.iter().map(|one| one.submission_id)),
+        are_withheld = Vec::from_iter(hand_ins.iter().map(|one| one.is_withheld)),
+        are_outdated = Vec::from_iter(hand_ins.iter().map(|one| one.is_outdated)),
+        details = Vec::from_iter(hand_ins.iter().map(|one| one.details.as_str())),
+        cleared_version,
+        tenant,
+        course_id = key.course(),
+        contest_id = key.contest(),
+        problem_id = &key.problem_id
+    );
+    statement.execute(&mut pool.get().await?).await?;
+    Ok(())
+}
+
+/// What a stored hand-in's current verdict means.
+pub struct Mark {
+    pub submission_id: Uuid,
+    pub graded_at: DateTime<Utc>,
+    pub is_withheld: bool,
+    /// Whether its download is cleared for the current version.
+    pub is_cleared: bool,
+}
+
+pub async fn mark(
+    pool: &Pool,
+    tenant: &str,
+    key: &GradingKey,
+    version: Option<Uuid>,
+    marks: &[Mark],
+) -> StoreResult<()> {
+    let statement = sql_file!(
+        "mark_hand_ins.sql",
+        submission_ids = Vec::from_iter(marks.iter().map(|one| one.submission_id)),
+        graded_ats = Vec::from_iter(marks.iter().map(|one| one.graded_at)),
+        are_withheld = Vec::from_iter(marks.iter().map(|one| one.is_withheld)),
+        are_cleared = Vec::from_iter(marks.iter().map(|one| one.is_cleared)),
+        version,
+        of_grading = key.of_grading(tenant)
+    );
+    statement.execute(&mut pool.get().await?).await?;
+    Ok(())
+}
+
+/// Adds to the grades that we've written. Each is a user, and millionths of a point.
+pub async fn add_written(pool: &Pool, tenant: &str, key: &GradingKey, grades: &[(&str, i64)]) -> StoreResult<()> {
+    let (user_ids, grades): (Vec<&str>, Vec<i64>) = grades.iter().copied().unzip();
+    let statement = sql!(
+        "update hand_ins set written_grades = written_grades || given.grade
+         from unnest({user_ids}::text[], {grades}::bigint[]) as given (student, grade)
+         where {of_grading} and user_id = given.student and given.grade <> all(written_grades)",
+        user_ids,
+        grades,
+        of_grading = key.of_grading(tenant)
+    );
+    statement.execute(&mut pool.get().await?).await?;
+    Ok(())
+}
+
+/// Forgets its confirmations too. Returns the number of students that the grading had.
+pub async fn delete(pool: &Pool, tenant: &str, key: &GradingKey) -> StoreResult<i64> {
+    let statement = sql!(
+        "with stored as (delete from hand_ins where {of_grading} returning user_id),
+              chosen as (delete from chosen_submissions where {of_grading} returning user_id),
+              confirmed as (
+                  delete from grading_confirmations using problem_versions v where v.id = version_id and {of_grading}
+              )
+         select count(*) from (table stored union table chosen) students",
+        of_grading = key.of_grading(tenant)
+    );
+    Ok(statement.get_result(&mut pool.get().await?).await?)
+}

@@ -1,0 +1,6 @@
+//! The grading's SQL. It follows the rules of the [store](judge_relay_store).
+
+pub mod confirmations;
+pub mod hand_ins;
+pub mod standings;
+pub mod submissions;

@@ -1,0 +1,57 @@
+-- Stores the hand-ins of a grading, and makes their submissions the ones that count in the results. The grades that
+-- we've written for a student stay. A hand-in whose submission has just been deleted is left out.
+
+with given as (
+    select
+        unnest({user_ids}::text[]) as user_id,
+        unnest({submission_ids}::uuid[]) as submission_id,
+        unnest({are_withheld}::boolean[]) as is_withheld,
+        unnest({are_outdated}::boolean[]) as is_outdated,
+        unnest({details}::text[]) as details
+),
+
+existing as (
+    select given.*, s.created_at, statement_timestamp() as graded_at
+    from given
+    left join lateral (select created_at from submissions where id = given.submission_id for key share) s on true
+    where given.submission_id is null or s.created_at is not null
+),
+
+stored as (
+    insert into hand_ins
+        (tenant, course_id, contest_id, problem_id, user_id, submission_id, graded_at, details, cleared_version)
+    select
+        {tenant}, {course_id}, {contest_id}, {problem_id}, user_id, submission_id, graded_at, details, {cleared_version}
+    from existing
+    order by user_id
+    on conflict (tenant, course_id, contest_id, problem_id, user_id) do update
+    set
+        submission_id = excluded.submission_id,
+        graded_at = excluded.graded_at,
+        details = excluded.details,
+        cleared_version = excluded.cleared_version
+)
+
+insert into chosen_submissions
+    (tenant, course_id, contest_id, problem_id, user_id, submission_id, submitted_at, chosen_at, is_withheld)
+select
+    {tenant}, {course_id}, {contest_id}, {problem_id}, user_id, submission_id, coalesce(created_at, graded_at), graded_at,
+    is_withheld or is_outdated and exists (
+        select
+        from chosen_submissions c
+        where (c.tenant, c.course_id, c.contest_id, c.problem_id, c.user_id, c.submission_id)
+                = ({tenant}, {course_id}, {contest_id}, {problem_id}, existing.user_id, existing.submission_id)
+            and c.is_withheld
+    )
+from existing
+-- This row never expires, so a student who has never had a submission doesn't get one.
+where submission_id is not null
+    or exists (select from submissions s where s.tenant = {tenant} and s.user_id = existing.user_id)
+    or exists (select from user_stats u where u.tenant = {tenant} and u.user_id = existing.user_id)
+order by user_id
+on conflict (tenant, course_id, contest_id, problem_id, user_id) do update
+set
+    submission_id = excluded.submission_id,
+    submitted_at = excluded.submitted_at,
+    chosen_at = excluded.chosen_at,
+    is_withheld = excluded.is_withheld

@@ -1,0 +1,1 @@
+drop index judge_attempts_one_live_next;

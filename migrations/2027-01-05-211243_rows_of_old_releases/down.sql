@@ -1,0 +1,1 @@
+-- The updated rows suit the previous schema too.

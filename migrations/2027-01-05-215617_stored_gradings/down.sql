@@ -1,0 +1,2 @@
+drop table hand_ins;
+drop table chosen_submissions;

@@ -1,0 +1,1 @@
+alter table rejudge_batches drop column item_counts;

@@ -1,0 +1,1 @@
+drop index submissions_by_contest_user;

@@ -1,0 +1,1 @@
+drop index counted_scores_by_contest;

@@ -1,0 +1,1 @@
+drop index accepted_submissions_by_contest;

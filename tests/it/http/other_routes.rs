@@ -1,0 +1,76 @@
+//! The routes whose permissions the OpenAPI document doesn't state. `rights.rs` checks that the list is complete and
+//! that the service enforces it, and `tests/tidy/reference` copies it into the manual.
+
+/// What a caller needs, and the routes that require it.
+pub const OTHER_ROUTES: &[(&str, &[&str])] = &[
+    (
+        "nothing",
+        &[
+            "GET /healthz",
+            "GET /readyz",
+            "GET /metrics",
+            "GET /openapi.json",
+            "GET /dashboard",
+            "GET /dashboard/assets/{name}",
+            "GET /dashboard/manual/{path}",
+            "GET /dashboard/look",
+            "POST /dashboard/translate",
+            "POST /dashboard/sign-out",
+            "POST /heng/proof/{key_id}/{question}",
+            "OPTIONS /v1/submissions/{id}/live",
+        ],
+    ),
+    ("ticket", &["GET /v1/submissions/{id}/live", "GET /heng/file/{version}/{sha256}"]),
+    ("signature", &["POST /heng/update/{submission_id}/{judge_id}", "POST /heng/finish/{submission_id}/{judge_id}"]),
+    (
+        "inspect",
+        &[
+            "GET /dashboard/results",
+            "GET /dashboard/problems",
+            "GET /dashboard/problems/{id}",
+            "GET /dashboard/cutover",
+            "POST /dashboard/sign-in",
+            "GET /dashboard/",
+            "GET /dashboard/wall",
+            "GET /dashboard/lanes",
+            "GET /dashboard/actors",
+            "GET /dashboard/charts",
+            "GET /dashboard/audit",
+            "GET /dashboard/settings",
+            "GET /dashboard/submissions",
+            "GET /dashboard/submissions/{id}",
+            "GET /dashboard/dead-letters",
+            "GET /dashboard/dead-letters/{id}",
+            "GET /dashboard/relay",
+            "GET /dashboard/relay/outbox",
+            "GET /dashboard/relay/outbox/{id}",
+            "GET /dashboard/quarantine",
+            "GET /dashboard/quarantine/{id}",
+            "GET /dashboard/rejudges",
+            "GET /dashboard/rejudges/{id}",
+            "GET /dashboard/replays",
+            "GET /dashboard/replays/{id}",
+            "GET /dashboard/disqualifications",
+            "GET /dashboard/counts",
+        ],
+    ),
+    (
+        "operate",
+        &[
+            "GET /dashboard/grading",
+            "GET /dashboard/submissions/{id}/request",
+            "GET /dashboard/submissions/{id}/report",
+            "GET /dashboard/runs/{id}",
+            "GET /dashboard/problems/{id}/cases/{number}",
+        ],
+    ),
+    (
+        "manage",
+        &[
+            "GET /dashboard/tokens",
+            "GET /dashboard/webhooks",
+            "GET /dashboard/webhooks/{name}",
+            "GET /dashboard/webhooks/{name}/deliveries",
+        ],
+    ),
+];

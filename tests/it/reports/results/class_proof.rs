@@ -1,0 +1,163 @@
+//! Confirmations of an unproven problem, and how they reach stored gradings and results. The real judger gives the
+//! verdicts.
+
+use serde_json::{Value, json};
+
+use super::class::{Class, MODEL, RIGHT_CASE, TWICE, WRONG_CASE, column, download};
+use super::grading_route::last_event;
+use crate::harness::app::{Processes, TestApp};
+use crate::harness::cases::run_cases;
+use crate::harness::course::course_site;
+use crate::harness::problems::{upload_zip, zip_of};
+
+const ZERO: &str = "print(0)";
+
+#[actix::test]
+async fn grades_wait_for_a_proof_or_a_confirmation() {
+    let site = course_site("python").await;
+    run_cases(
+        &site,
+        &[
+            &a_confirmation_lasts_for_its_version_and_course,
+            &a_download_without_points_is_confirmed_only_once,
+            &a_stored_grading_follows_a_rejudge,
+            &the_whole_course_proves_the_problem,
+            &only_a_verdict_of_the_correction_ends_the_mark,
+            &deleting_the_problem_releases_no_grade,
+            &a_kept_verdict_gets_the_current_points,
+            &a_rejudge_may_make_another_try_the_best,
+        ],
+    )
+    .await;
+}
+
+fn address(class: &Class<'_>, end: &str) -> String {
+    format!("/v1/admin/problems/{0}/gradings/{end}?course_id={0}", class.id)
+}
+
+async fn stored_grades(site: &TestApp<Processes>, class: &Class<'_>) -> Value {
+    column(&site.read(&address(class, "report"), "operator").await, "grade")
+}
+
+/// For each student, whether the results mark the grade as withheld.
+async fn marks(site: &TestApp<Processes>, class: &Class<'_>) -> Value {
+    let results = site.read(&format!("/v1/results?course_id={}", class.id), "operator").await;
+    results["items"].as_array().unwrap().iter().map(|row| row["cells"][&class.id]["withheld"].clone()).collect()
+}
+
+async fn a_confirmation_lasts_for_its_version_and_course(site: &TestApp<Processes>) {
+    let class = Class::new(site, &[&WRONG_CASE[..], &MODEL].concat()).await;
+    let download = download("a.py", &[TWICE; 2]);
+    let report = class.grade(&download, "").await;
+    let stored = site.read(&address(&class, "report"), "operator").await;
+    for field in ["complete", "unproven", "problem_warnings", "doubted_cases", "hand_ins"] {
+        assert_eq!(stored[field], report[field], "{field}");
+    }
+    assert_eq!(json!([stored["unproven"], stored["feedback"]]), json!([true, {}]));
+    assert_eq!(marks(site, &class).await, json!([true, true]));
+    let show = ["gradings", "show", &class.id, "--course", &class.id];
+    assert_eq!(site.command(&show).output().unwrap().status.code(), Some(1));
+
+    site.print(&[&show[..], &["--write-zeros"]].concat());
+    assert_eq!(marks(site, &class).await, json!([false, false]));
+    assert_eq!(column(&class.grade(&download, "").await, "grade"), json!([5.0, 5.0]));
+    let other_course = format!("{}/gradings?course_id=other", class.id);
+    assert_eq!(last_event(site, &other_course, &[("hand_ins", &download)]).await["report"]["unproven"], true);
+
+    site.print(&["gradings", "delete", &class.id, "--course", &class.id]);
+    assert_eq!(class.grade(&download, "").await["unproven"], true);
+    class.grade(&download, "write_zeros=true").await;
+    class.upload(&[WRONG_CASE[0], ("hidden.out", "8"), MODEL[0]]).await;
+    assert_eq!(class.grade(&download, "rejudge=true").await["unproven"], true);
+}
+
+async fn a_download_without_points_is_confirmed_only_once(site: &TestApp<Processes>) {
+    let class = Class::new(site, &MODEL).await;
+    let zeros = download("a.py", &[ZERO; 3]);
+    class.grade(&zeros, "write_zeros=true").await;
+    assert_eq!(stored_grades(site, &class).await, json!([0.0, 0.0, 0.0]));
+    assert_eq!(column(&class.grade(&zeros, "").await, "grade"), json!([null, null, null]));
+
+    // Another download says nothing about this one.
+    class.grade(&download("a.py", &[TWICE]), "write_zeros=true").await;
+    assert_eq!(stored_grades(site, &class).await, json!([10.0, null, null]));
+    let confirmed = site.send("POST", &address(&class, "confirmation"), "operator", &[], "").await.json();
+    assert_eq!(column(&confirmed, "grade"), json!([10.0, 0.0, 0.0]));
+    assert_eq!(stored_grades(site, &class).await, json!([10.0, 0.0, 0.0]));
+
+    // The zeros stand even after the only hand-in with points has been replaced.
+    class.grade(&download("a.py", &[TWICE, ZERO, ZERO]), "").await;
+    class.grade(&download("a.py", &[ZERO]), "").await;
+    assert_eq!(stored_grades(site, &class).await, json!([0.0, 0.0, 0.0]));
+}
+
+async fn a_stored_grading_follows_a_rejudge(site: &TestApp<Processes>) {
+    let class = Class::new(site, &MODEL).await;
+    class.grade(&download("a.py", &[TWICE]), "").await;
+    for (case, grade) in [(WRONG_CASE, Value::Null), (RIGHT_CASE, json!(10.0))] {
+        class.upload(&[&case[..], &MODEL].concat()).await;
+        site.print(&["rejudge", "batch", "--problem", &class.id, "--outdated", "--wait"]);
+        assert_eq!(stored_grades(site, &class).await, json!([grade]));
+        assert_eq!(marks(site, &class).await, json!([grade.is_null()]));
+    }
+}
+
+async fn the_whole_course_proves_the_problem(site: &TestApp<Processes>) {
+    let class = Class::new(site, &[]).await;
+    assert_eq!(class.grade(&download("a.py", &[ZERO; 2]), "").await["unproven"], true);
+    class.grade(&download("a.py", &[TWICE]), "").await;
+    assert_eq!(marks(site, &class).await, json!([false, false]));
+    assert_eq!(column(&class.grade(&download("a.py", &[ZERO]), "").await, "grade"), json!([0.0]));
+}
+
+async fn only_a_verdict_of_the_correction_ends_the_mark(site: &TestApp<Processes>) {
+    let download = download("a.py", &[TWICE]);
+    for (first_case, is_withheld) in [(&WRONG_CASE[..], true), (&[], false)] {
+        let class = Class::new(site, &[first_case, &MODEL].concat()).await;
+        class.grade(&download, "").await;
+        class.upload(&[&RIGHT_CASE[..], &MODEL].concat()).await;
+        assert_eq!(class.grade(&download, "").await["outdated"], true);
+        assert_eq!(marks(site, &class).await, json!([is_withheld]));
+        class.grade(&download, "rejudge=true").await;
+        assert_eq!(marks(site, &class).await, json!([false]));
+    }
+}
+
+async fn deleting_the_problem_releases_no_grade(site: &TestApp<Processes>) {
+    for (query, grade) in [("", Value::Null), ("write_zeros=true", json!(5.0))] {
+        let class = Class::new(site, &[&WRONG_CASE[..], &MODEL].concat()).await;
+        class.grade(&download("a.py", &[TWICE]), query).await;
+        site.print(&["problems", "delete", &class.id, "--confirm"]);
+        assert_eq!(stored_grades(site, &class).await, json!([grade]));
+        assert_eq!(marks(site, &class).await, json!([grade.is_null()]));
+    }
+}
+
+async fn a_kept_verdict_gets_the_current_points(site: &TestApp<Processes>) {
+    let class = Class::new(site, &[&WRONG_CASE[..], &MODEL].concat()).await;
+    let download = download("a.py", &[TWICE; 2]);
+    let kept = column(&class.grade(&download, "").await, "submission_id")[0].as_str().unwrap().to_owned();
+    let options = serde_json::from_value(json!({"points": "100"})).unwrap();
+    let corrected = zip_of(&[&RIGHT_CASE[..], &MODEL].concat());
+    upload_zip(&site.database.pool, "default", &class.id, &corrected, options).await.unwrap();
+    site.print(&["rejudge", "apply", &class.compare(&["--wait"]), "--except", &kept, "--wait"]);
+
+    assert_eq!(stored_grades(site, &class).await, json!([50.0, 100.0]));
+    let results = site.read(&format!("/v1/results?course_id={}", class.id), "operator").await;
+    assert_eq!(json!([results["items"][0]["score"], results["items"][1]["score"]]), json!([50.0, 100.0]));
+    assert_eq!(column(&class.grade(&download, "").await, "grade"), json!([50.0, 100.0]));
+}
+
+/// Under the wrong case, Ann's two main files both earn 5. Afterward, the one that wasn't chosen earns 10.
+async fn a_rejudge_may_make_another_try_the_best(site: &TestApp<Processes>) {
+    let class = Class::new(site, &[&WRONG_CASE[..], &MODEL].concat()).await;
+    let half = "print(2 + int(input()))";
+    let files = [("Ann_1", "a", half), ("Ann_1", "b", TWICE), ("Bob_2", "a", half), ("Bob_2", "b", ZERO)];
+    let download = zip_of(&files.map(|(who, name, text)| (format!("{who}_assignsubmission_file/{name}.py"), text)));
+    class.grade(&download, "").await;
+    class.upload(&[&RIGHT_CASE[..], &MODEL].concat()).await;
+    site.print(&["rejudge", "batch", "--problem", &class.id, "--outdated", "--wait"]);
+    assert_eq!(stored_grades(site, &class).await, json!([null, 5.0]));
+    assert_eq!(marks(site, &class).await, json!([true, false]));
+    assert_eq!(column(&class.grade(&download, "").await, "grade"), json!([10.0, 5.0]));
+}
