@@ -63,7 +63,7 @@ pub(super) async fn as_bearer(
     next.call(request).await
 }
 
-/// Refuses possible cross-site requests.
+/// Refuses possible cross-site requests. A change must include a custom header, which another site can't send.
 pub(super) async fn sent_by_our_pages(
     request: ServiceRequest,
     next: Next<impl MessageBody>,

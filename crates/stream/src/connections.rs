@@ -2,6 +2,10 @@
 //!
 //! A connection with an outstanding reply is never reused. When one fails, all are closed: they lead to the same
 //! server, and detecting each failure separately would cost a timeout each.
+//!
+//! We don't use bb8-redis's connection manager, because it would time out on slow DNS lookups, reuse a connection
+//! that's still waiting for a reply, and send a ping before every use. It also doesn't support Sentinel or our
+//! certificate verifier, so we only use it to open connections without TLS.
 
 use std::collections::HashMap;
 use std::ops::{Deref, DerefMut};

@@ -2,6 +2,9 @@
 //!
 //! Redis's delivery count is unsuitable: it grows whenever a reader rereads its pending list, as it does throughout an
 //! outage. So takeovers have their own counter, which is reset when a reader handles the entry without crashing.
+//!
+//! We use `XPENDING` and a script instead of `XAUTOCLAIM`, which can neither check the owner's heartbeat nor inspect an
+//! entry before claiming it.
 
 use std::time::Duration;
 

@@ -1,6 +1,12 @@
 //! The model of the judge: whether it is available, whose fault a failure is, how many jobs it gets, which jobs it has lost.
 //!
 //! All replicas share one [`ControllerModel`] in PostgreSQL. Every time in here is the database's.
+//!
+//! The model is a single row of JSON with a default for anything that's missing, which is safe because the service can
+//! relearn all of it.
+//!
+//! Request failures, callback failures and judging failures each have their own [`Outage`]. If there were only one
+//! flag, a restored connection would clear it and hide the fact that the workers are still broken.
 
 pub mod answer;
 pub mod failed_posts;

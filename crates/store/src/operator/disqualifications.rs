@@ -3,6 +3,9 @@
 //! A row is added or removed first. After that commit, [`follow`] updates the submissions that exist, and
 //! `add_submissions()` marks new ones. The intake takes no lock for this, so a submission that commits concurrently can
 //! escape both. Its verdict can't: that reads the disqualifications again, under the submission's lock.
+//!
+//! A lock would make submissions and disqualifications wait for each other, and a submission that escapes doesn't count
+//! before its verdict anyway.
 
 use chrono::{DateTime, Utc};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};

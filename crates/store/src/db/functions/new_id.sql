@@ -1,4 +1,6 @@
 -- A UUID of version 7, so that ids sort by time.
+--
+-- In a large table, random IDs would scatter writes across the index and cause many more full-page writes.
 
 create or replace function new_id() returns uuid language sql as $$
     select encode(

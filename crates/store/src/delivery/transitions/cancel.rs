@@ -1,4 +1,6 @@
 //! Cancel: a submission is cancelled, or returns to its earlier verdict, and the consumers get an event.
+//!
+//! A canceled rejudge returns to `judged`, because `cancelled` would hide a verdict that's still valid.
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::submission::operator::Cancelled;

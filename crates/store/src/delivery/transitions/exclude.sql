@@ -4,6 +4,9 @@
 -- The event of a finished submission takes a generation number that is never judged. That of an open one takes none,
 -- or the coming verdict would look older than the event. A submission that is on its way to its first verdict gets no
 -- event: nothing counts yet, and the verdict will say whether it's excluded.
+--
+-- The event is a `SubmissionCancelled`, because existing consumers might reject a new event type, and they might count
+-- a resent verdict twice.
 
 with item as (
     select

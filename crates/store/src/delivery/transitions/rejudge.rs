@@ -1,4 +1,7 @@
 //! Rejudge: a submission is pending in a new generation. Its verdict stays until the new one arrives.
+//!
+//! A rejudge uses whichever version of the problem is current when it reaches each submission. If a batch stuck to the
+//! version that it started with, a slow batch could move a submission back to an older version.
 
 use std::collections::HashMap;
 
