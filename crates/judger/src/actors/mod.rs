@@ -1,4 +1,9 @@
 //! The judger's actors. Their work is to wait for sandboxes and servers.
+//!
+//! JobScheduler and SandboxMonitor share a thread. A second thread runs CallbackSender and transfers large files to and
+//! from the sandboxes, so this work doesn't have to wait behind thousands of cases. SandboxMonitor also deletes the
+//! files that dead judgers left behind, and CallbackSender's test requests tell the service whether this judger can
+//! reach it.
 
 pub mod callback_sender;
 pub mod job_scheduler;

@@ -1,4 +1,6 @@
 //! Runs one step of a job in a sandbox. A step changes nothing in its job, so its future may be dropped at any time.
+//!
+//! JobScheduler aborts a step when the job is canceled, when the sandbox dies or when another job needs the slot.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;

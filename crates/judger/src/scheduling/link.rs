@@ -5,6 +5,9 @@
 //! window for copies is full, a job can go to a sandbox that already has its data.
 //!
 //! Outputs don't count if a checker or interactor reads them, and neither do files that a request lists individually.
+//!
+//! A window halves every 4 seconds while transfers are waiting for a turn, and doubles otherwise. If a job is still
+//! waiting for its input when a sandbox with that data becomes free, the job moves there.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -6,6 +6,10 @@
 //!
 //! A [plan](Schedule::plan) visits all jobs, so most steps [start without one](Schedule::continue_job), and with many
 //! jobs [one plan serves several changes](Schedule::pause_after_plan).
+//!
+//! A lane can take more than its share of the slots if no other lane wants them. However, another lane's job may
+//! already be on its way. If it arrives within `INTERRUPTIBLE_FOR`, it interrupts the running case, which is rerun
+//! later. A lane that gets a slot on its own turn keeps it until the case ends.
 
 mod assignment;
 mod link;
@@ -42,6 +46,7 @@ const INTERRUPTIBLE_FOR: Duration = Duration::from_secs(1);
 const SLOW_FOR: Duration = Duration::from_secs(60);
 /// The pause after a plan has a millisecond for each so many jobs.
 const JOBS_PER_PAUSE_MS: usize = 20;
+/// With thousands of jobs, a slot can sit idle for this long.
 const PAUSE_MAX: Duration = Duration::from_millis(200);
 /// Even a lagging judger gives slots to this many jobs.
 const RUNNING_MIN: usize = 256;

@@ -1,4 +1,7 @@
 //! Which of the free sandboxes a job gets.
+//!
+//! A job never waits for a better sandbox. It prefers one that has already compiled its program, then one that already
+//! has its test data if that data is large (see `locality`), and then the one with the most free slots.
 
 use std::cmp::Reverse;
 use std::rc::Rc;

@@ -1,5 +1,8 @@
 //! Bounds the large downloads of uploaded problems, and shares them between users. A download learns its size only from
 //! the response, so each one begins, and a large one stops there unless it gets a turn.
+//!
+//! The turns keep downloads from filling the disk faster than the slots can use them, and they keep one user from
+//! taking over the link.
 
 use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};

@@ -1,4 +1,6 @@
 //! Tells whether the judger's thread has more work than it can do.
+//!
+//! While it does, a window like those in `scheduling::link` shrinks, and the jobs that don't fit wait without a slot.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -4,6 +4,9 @@
 //!
 //! A download begins when one of its jobs has won a slot. So downloads follow the fair order, and run no further ahead
 //! than the slots can use them.
+//!
+//! A job gives up its slot while it waits for a zip, or after a second if it's waiting for a single file such as a
+//! checker. The zip is downloaded and unpacked once for all of the problem's jobs.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;

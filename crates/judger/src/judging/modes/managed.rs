@@ -191,6 +191,7 @@ impl Managed<'_> {
     /// Many managers fail when a process exits without replying, just as they would for a bug of their own. To tell the
     /// two apart, the case is rerun, and the end of each output is hidden until well after the time of the failure. A
     /// manager with a bug fails before then or not at all. One that needs a reply sits idle, and then gives no points.
+    /// After that time, the ends stay hidden until none of the manager's threads is running.
     /// Returns `None` if there's no such doubt.
     async fn rerun_with_hidden_ends(&self, first: &Ended) -> Result<Option<Ended>, SandboxError> {
         let is_own_fault = first.has_manager_hung() || first.was_manager_killed();

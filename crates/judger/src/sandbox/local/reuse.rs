@@ -5,6 +5,9 @@
 //! Compilers and the problem's own programs always get a new sandbox. So does every case if the problem has a manager,
 //! uses multiple passes, or needs named or included files at run time, or if the `system_call_filter` protection is
 //! missing.
+//!
+//! A sandbox is replaced as soon as a case hits a limit or leaves something behind, such as a process or a modified
+//! file.
 
 use std::cell::RefCell;
 
