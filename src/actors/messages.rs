@@ -1,4 +1,5 @@
-//! What the actors tell each other. actors.md lists the senders and recipients, and what the loss of each message costs.
+//! What the actors tell each other. actors.md lists the messages whose sender waits for a response. The others are
+//! hints, which are dropped if the mailbox is full. In their names, *controller* means the judge.
 
 use std::time::Duration;
 
@@ -109,6 +110,8 @@ impl Effect {
 pub struct NotApplied(pub String);
 
 /// Starts a pass now instead of at the next poll. Losing this message only adds latency.
+///
+/// The API or any actor sends it to the next actor.
 #[derive(Message, Clone, Copy)]
 #[rtype(result = "()")]
 pub struct Wake;
@@ -122,6 +125,9 @@ pub trait Receives<M: Hint> {
 }
 
 /// What callbacks have shown. One message covers a whole transaction.
+///
+/// CallbackVerifier and ResultApplier send it to JudgeDispatcher. It's safe to lose, because the dispatcher also counts
+/// the jobs in PostgreSQL.
 #[derive(Message, Debug, Default)]
 #[rtype(result = "()")]
 pub struct CallbackNews {
@@ -131,6 +137,8 @@ pub struct CallbackNews {
 }
 
 /// What the ControllerMonitor has found; `None` means that requests work.
+///
+/// It goes to JudgeDispatcher. It's safe to lose, because the dispatcher also reads the judge's state from PostgreSQL.
 #[derive(Message, Debug)]
 #[rtype(result = "()")]
 pub enum ControllerFault {
@@ -141,6 +149,9 @@ pub enum ControllerFault {
 }
 
 /// The dispatcher's view of the controller. It is repeated, so a recipient keeps only the latest.
+///
+/// It goes to ControllerMonitor, OutboxPoller, PelReaper, Reconciler, StatisticsKeeper and SearchIndexer. It's safe to
+/// lose, because it's resent regularly.
 #[derive(Message, Clone, Debug)]
 #[rtype(result = "()")]
 pub struct DispatcherStatus {
@@ -154,16 +165,22 @@ pub struct DispatcherStatus {
 }
 
 /// A POST timed out, so the controller needs the check request.
+///
+/// JudgeDispatcher sends it to ControllerMonitor. It's safe to lose, because the next timeout sends another one.
 #[derive(Message, Debug)]
 #[rtype(result = "()")]
 pub struct PostTimedOut;
 
 /// A page of Reconciler's scan of the waiting outbox rows.
+///
+/// It goes to OutboxPoller. It's safe to lose, because it's resent regularly.
 #[derive(Message, Debug)]
 #[rtype(result = "()")]
 pub struct OutboxScanned(pub Vec<FoundRow>);
 
 /// Whether more than a batch of intents waits in a lane. Other work then yields to judging.
+///
+/// OutboxPoller sends it to SearchIndexer. It's safe to lose, because it's resent regularly.
 #[derive(Message, Debug)]
 #[rtype(result = "()")]
 pub struct Backlog(pub bool);

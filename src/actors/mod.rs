@@ -35,6 +35,9 @@ use self::recovery::loss_detector::Evidence;
 
 /// What the actors of a process share: configuration, adapters, addresses, and the little state that must outlive an
 /// actor or that the HTTP server and the shutdown read. Each of the five core actors gets only its `Resources` from it.
+///
+/// Those are OutboxPoller, StreamPublisher, PelReaper, CallbackVerifier and ResultApplier. Each `Resources` struct is
+/// declared next to its actor, with only the stores, addresses, shared state and settings that the actor uses.
 pub struct Engine {
     pub config: Arc<Config>,
     /// Connections of the engine; the HTTP server has its own, so that neither starves the other.

@@ -1,4 +1,16 @@
 //! Starts the actors of one process: each on its thread, and after the actors whose addresses it needs.
+//!
+//! Each thread has its own database connections so that it can't starve the others, except that `webhooks` borrows from
+//! `relay`.
+//!
+//! | Thread | Actors |
+//! |---|---|
+//! | `intake` | Intake, SharedReader |
+//! | `dispatch` | JudgeDispatcher, ControllerMonitor |
+//! | `results` | CallbackVerifier, ResultApplier |
+//! | `pulse` | Heartbeat |
+//! | `webhooks` | WebhookSender |
+//! | `relay` | All the others |
 
 use std::sync::Arc;
 

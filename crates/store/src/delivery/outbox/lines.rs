@@ -2,6 +2,9 @@
 //!
 //! A scan finds the queues once. After that, each refresh reads only the rows that were committed since the last one,
 //! however long their transactions took.
+//!
+//! A long-running transaction keeps vacuum from removing published rows, which makes every scan of the outbox slower.
+//! That's why we remember our position in each user's queue, and find new rows by their transaction IDs.
 
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Destination;
