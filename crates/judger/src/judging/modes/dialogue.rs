@@ -1,4 +1,7 @@
 //! Runs a case in which the user's program talks to an interactor, and decides whose failure came first.
+//!
+//! On go-judge, a program that writes after its interactor has exited is killed by SIGPIPE. The judger therefore puts a
+//! proxy between the two, reruns the submission's first failed case and keeps the proxy for the remaining cases.
 
 use std::rc::Rc;
 use std::time::Duration;

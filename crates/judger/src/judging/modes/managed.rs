@@ -2,6 +2,8 @@
 //!
 //! All of them share one core, and the processes share the memory of one slot, so the case costs its neighbours no more
 //! than any other.
+//!
+//! On go-judge, each process needs a second container to forward the manager's messages.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
