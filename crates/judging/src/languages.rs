@@ -2,6 +2,24 @@
 //!
 //! Their commands are in the judger's `built_in.toml`. `tests/it/judging/languages/table.rs` compares this table with that
 //! file, and with the other lists that cannot be derived from it.
+//!
+//! To add a language:
+//!
+//! 1. Add a row to the table in this file. Make the language optional, because operators may have already defined it
+//!    themselves.
+//! 2. Run `cargo test --test it judging::languages::table` to see what's still missing: the language's commands,
+//!    aliases, test programs and row in the manual.
+//! 3. If commands aren't enough, for example because the language needs its own retries or hints, implement `Specifics`
+//!    in a module under `crates/judger/src/languages`.
+//! 4. To have the tests run its programs, list it in `crates/judger/tests/judger/contract.rs`, and install it in
+//!    `deploy/go-judge/add-languages` and `.github/workflows/ci.yml`.
+//! 5. If its toolchain has files outside `/usr`, list them in `crates/judger/src/sandbox/local/toolchains.rs` and
+//!    `deploy/go-judge/mount.yaml`.
+//! 6. Mention it in the README and in the comment in `deploy/go-judge/Dockerfile`.
+//!
+//! To allow checkers in the language, add it to the default image and to `printing` in
+//! `crates/operations/src/problems/verify/checker.rs`. To allow drivers, teach `crates/package/src/included/drivers.rs`
+//! how to find them.
 
 use std::path::Path;
 

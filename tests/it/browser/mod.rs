@@ -1,6 +1,8 @@
 //! The dashboard as people use it: a real browser, the whole service, real stores. What it answers to whom is in `http/dashboard`.
 //!
 //! Pictures of every page are left in `target/dashboard`, for manual review.
+//!
+//! To include every language, width and theme, run the tests with `env JUDGE_RELAY_ALL_VIEWS=1`.
 
 mod appeal;
 mod broken_checker;

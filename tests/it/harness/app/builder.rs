@@ -1,5 +1,14 @@
 //! What a test says about its stores, its judge and its service.
 //! The last step says how the actors run: `serve`, `in_process`, `by_hand`, `api_only` or `without_actors`.
+//!
+//! Pick the first of these that's enough:
+//!
+//! * `without_actors` starts only the stores and the judge. Use it to test a startup that the test performs itself.
+//! * `api_only` starts the routes and pages. Use it to test a request and its response.
+//! * `by_hand` starts actors without their loops, and TCP proxies in front of the stores and the judge. Use it to test
+//!   one loop iteration, or a failure at a specific point.
+//! * `in_process` starts the whole service, on a thread. Use it to test supervision.
+//! * `serve` starts `judge-relay serve` processes. Use it to test logs, signals, commands and real programs.
 
 use judge_relay_fake_controller::Config as FakeConfig;
 use judge_relay_lab::ports::free_port;

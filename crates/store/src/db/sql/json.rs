@@ -1,4 +1,7 @@
 //! Rows that a statement returns as JSON. Wide and nested rows do so, because JSON matches columns by name.
+//!
+//! Read such a row with `decoded`. If its struct contains an `Option`, declare it with `json_row!` so that a forgotten
+//! column causes an error.
 
 use serde::de::DeserializeOwned;
 

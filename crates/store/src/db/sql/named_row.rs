@@ -1,4 +1,6 @@
 //! Rows that are loaded into a struct, column by column.
+//!
+//! The columns must have the same names as the fields, so name any computed column with `as`.
 
 use diesel::pg::Pg;
 use diesel::row::{Field, Row};

@@ -2,6 +2,16 @@
 //!
 //! No request scans millions of rows. The state has no index, so open submissions are found through the tables that
 //! refer to them (`open_ids.sql`). Every other scan uses the most selective index and ends after [`SCANNED_MAX`] rows.
+//!
+//! To add a filter, add a field to [`Selection`], and the compiler will point out the code that needs to handle it.
+//! List the field in `Selection::FIELDS` too, and put its SQL condition in `matching.sql`. If the command-line option
+//! has a different name from the field, list it in `crates/cli/src/refusal.rs`. The compiler won't remind you of these
+//! steps:
+//!
+//! * To offer the filter in the search form, list it in `crates/dashboard/src/pages/submissions/filters.rs`.
+//! * If it reads another table, list it in `Selection::has_lookups`. If it depends on the state or the verdict, clear
+//!   it in `crates/store/src/operator/rejudge_batches/arrivals.rs`.
+//! * Add it to `filtered_addresses` in `tests/it/db/growth`, which tries it on a large history.
 
 mod matching;
 pub mod narrowing;
