@@ -1,5 +1,8 @@
 //! The structure that all periodic actors share. An actor implements [`Periodic`] with its schedule and one pass; this file adds the
 //! mailbox, the loop and the restart.
+//!
+//! A periodic actor's state lives in plain fields that are rebuilt on every restart. JudgeDispatcher, ResultApplier and
+//! CallbackVerifier aren't periodic, because they also handle messages while they're waiting for I/O.
 
 use std::any::TypeId;
 use std::cell::RefCell;

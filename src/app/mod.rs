@@ -1,4 +1,7 @@
 //! Wires up the pools, the supervised actors and the HTTP server, and orders their start-up and shutdown.
+//!
+//! The HTTP server starts before the migrations run, which allows it to buffer the judge's results in Redis in the
+//! meantime. The actors wait until the database is writable and fully migrated.
 
 pub mod callback_endpoint;
 pub mod check;

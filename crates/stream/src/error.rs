@@ -1,4 +1,7 @@
 //! Classifies Redis errors by the reaction that they need. It uses their codes, not their messages.
+//!
+//! If Redis rejects an entry, its outbox row is retried instead of quarantined. A rejection is caused by the state of
+//! the server, not by anything in the row.
 
 use judge_relay_base::stale_connections::StaleConnectionCheck;
 use judge_relay_base::tls::TlsFailure;

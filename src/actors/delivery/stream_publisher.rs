@@ -7,9 +7,6 @@
 //! the key is lost, the unique index of live attempts still prevents a second attempt.
 //! Drill: `kill-points` at `appended`.
 //! Poison: a row that can never be published is quarantined. Only the later events of its submission wait for it.
-//!
-//! If Redis rejects an entry, the row is retried instead of quarantined. A rejection is caused by the state of the
-//! server, not by anything in the row.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,6 @@
 //! The precompiled files of one sandbox. The first job that could use one starts its build, and no job waits for it.
+//!
+//! If a file may have caused a compile error, the judger recompiles without it.
 
 use std::collections::HashMap;
 use std::rc::Rc;

@@ -3,6 +3,8 @@
 //! A failed compilation is normally confirmed by compiling a known good program, which costs more in Java than judging
 //! a correct submission. That test would pass on any JDK that can report one of these errors. Messages that a damaged
 //! host can cause, such as "cannot access" and "error while writing", aren't listed.
+//!
+//! After one of these errors, the judger only checks for a full disk, unless the languages file changes Java.
 
 use std::sync::LazyLock;
 

@@ -8,11 +8,6 @@
 //! again with the same queue.
 //! Drill: `kill-points` at `submitted`.
 //! Poison: a statement that is refused or panics is divided, until only one request fails.
-//!
-//! The actor runs the statement itself. If one of the requests ran it instead, that request's timeout would cancel the
-//! statement for everyone, and an overloaded service would never store anything.
-//!
-//! When PostgreSQL is slow, it puts fewer submissions in each statement.
 
 mod pace;
 #[cfg(test)]

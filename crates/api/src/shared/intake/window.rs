@@ -4,6 +4,8 @@
 //! The window is what PostgreSQL has recently stored in a third of that limit. Only rows that were stored count, and
 //! all the time in which any statement ran. The rows in flight when a statement began would not do: most may have been
 //! nearly written, so PostgreSQL would seem faster than it is, and the next rise of the load would time out.
+//!
+//! When PostgreSQL is slow, each statement therefore gets fewer submissions.
 
 use std::time::Duration;
 

@@ -1,4 +1,7 @@
 //! Intake's loop: it takes requests from the queue when `pace` says so, stores them, and answers their callers.
+//!
+//! The loop runs the statement itself. If one of the requests ran it instead, that request's timeout would cancel the
+//! statement for everyone, and an overloaded service would never store anything.
 
 use std::collections::HashMap;
 use std::convert::Infallible;

@@ -2,6 +2,10 @@
 //!
 //! A lasting fault shows in a check of the sandbox, so one follows every failure that the installation could have
 //! caused. A transient fault may not show, so a failure that it could explain must also happen a second time.
+//!
+//! If a slow host pushed the program over its wall-clock limit, the rerun gets a longer wall-clock limit but the same
+//! CPU limit. A program that was killed before it reached its memory limit is rerun alone. A program that only just
+//! exceeded that limit is also rerun, because its peak may include the page cache.
 
 mod symptom;
 #[cfg(test)]

@@ -2,6 +2,8 @@
 //!
 //! "Solved" is not derived from other submissions, because their snapshot may be stale. Instead
 //! `first_accepts.accepted_count` changes under its row lock, and the user's counters change when it crosses zero.
+//!
+//! If a verdict updated the totals directly, all the verdicts for a popular problem would have to wait for each other.
 
 use diesel_async::RunQueryDsl;
 

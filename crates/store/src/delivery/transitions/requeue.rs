@@ -1,4 +1,7 @@
 //! Requeue: a submission becomes pending and gets its next intent.
+//!
+//! Each retry is a new outbox row. This keeps the history in the table, and it means that a deduplication key can never
+//! suppress a retry.
 
 use std::time::Duration;
 
