@@ -1,4 +1,6 @@
 //! Divides `JUDGE_RELAY_DATABASE_CONNECTIONS` among the kinds of work of one process, so that none can starve another.
+//!
+//! Each kind keeps one connection open, and those for submissions and results are opened first.
 
 use std::time::Duration;
 

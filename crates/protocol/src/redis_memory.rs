@@ -1,4 +1,17 @@
 //! Decides when Redis is short of memory, when events are held back, and which events were trimmed early.
+//!
+//! Trimming can start late in these situations:
+//!
+//! * If the two streams together take up less than a quarter of the reserve, trimming wouldn't help much, so it waits
+//!   until half of the reserve has been used.
+//! * If a server hides `maxmemory`, trimming waits until Redis rejects a write. It then removes about a quarter of the
+//!   events. Events can't be held back in time either.
+//! * After Redis restarts or fails over, the last ten minutes of events stay until the service has checked whether any
+//!   were lost, so new events may be held back for about 25 seconds.
+//! * Recent events also stay during a PostgreSQL outage, which leaves less room for results.
+//!
+//! The `events_trimmed` notice clears when `maxmemory` is raised, when half of the memory is free, or when the trimmed
+//! events would have expired anyway.
 
 /// Jobs and results get a quarter of the limit, but no more than this.
 const RESERVE_MAX: u64 = 256 << 20;

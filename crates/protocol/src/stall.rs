@@ -2,6 +2,17 @@
 //!
 //! [`Activity::stall`] is the rule. The other functions say what is due, and what is progress, at each stage. The stages
 //! before a result hold each other back, so they count together, and a step within its limits excuses them.
+//!
+//! These are the stages' labels in the `stage_stalled` metric, and what the work is waiting for at each of them:
+//!
+//! * `publish`: OutboxPoller.
+//! * `send`: JudgeDispatcher.
+//! * `judge`: the judge.
+//! * `receive`: a result that hasn't reached CallbackVerifier.
+//! * `test_data`: a file that the judger can't download. Each problem is tracked separately.
+//! * `store`: ResultApplier.
+//! * `log`: EventLogWriter.
+//! * `webhook`: WebhookSender. Each endpoint is tracked separately.
 
 use std::time::Duration;
 

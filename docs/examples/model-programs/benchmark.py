@@ -14,7 +14,7 @@ Item = TypeVar("Item")
 
 # Mistakes in the tests of MBPP+ that let wrong samples pass, and their corrections.
 MBPP_CORRECTIONS = {
-    # Three tests compare the result, but assert nothing.
+    # The tests for tasks 737, 787 and 794 compare the result, but assert nothing.
     "exact_match = exp == (out is not None)\n": "exact_match = exp == (out is not None)\n    assert exact_match\n",
     # For NumPy, an empty list is close to every number.
     "assert np.allclose(out, exp,": "assert np.shape(out) == np.shape(exp) and np.allclose(out, exp,",

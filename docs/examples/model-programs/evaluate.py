@@ -56,7 +56,10 @@ def last_line(text: str) -> str:
 
 
 def try_test(relay: Relay, task_id: str, case: str) -> None:
-    """Loads the test in the judge's Python. With a submission, the service would retry a broken test for minutes."""
+    """Loads the test in the judge's Python. With a submission, the service would retry a broken test for minutes.
+
+    The test runs up to its first call of the function. Tests that are larger than 192 KiB compressed are skipped.
+    """
     packed = base64.b64encode(zlib.compress(case.encode())).decode()
     if len(packed) > RUN_INPUT_BYTES:
         print(f"The test of {task_id} is too large to be tried before its samples.", file=sys.stderr)

@@ -3,6 +3,9 @@
 //! 1. The lanes share slot time by their weights.
 //! 2. Within a lane, the *slow* users, whose programs time out, share a quarter of the time while others wait.
 //! 3. Among the others, the user with the fewest slots is next, and a job that has begun goes before a new one.
+//!
+//! Users don't lose their last slot to someone in the same lane. If four users have one slot each, a fifth user waits
+//! for one of their jobs to finish, because rotating after every case would only make all five finish late.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;

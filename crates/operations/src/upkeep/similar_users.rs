@@ -1,4 +1,6 @@
 //! The other IDs under which a person may be stored.
+//!
+//! If the search fails or times out, the erasure still succeeds, but without suggestions.
 
 use std::collections::BTreeSet;
 

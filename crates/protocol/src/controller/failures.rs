@@ -1,4 +1,13 @@
 //! Whose fault a system error is: the problem's or the judgers'.
+//!
+//! * If one problem's submissions fail while others are being judged, each error counts as a failed attempt.
+//! * If three submissions to at least two problems fail within a minute, the judge is to blame. None of the errors
+//!   count, not even the first two.
+//! * If three submissions keep failing while nothing else is being judged, a broken problem looks just like a broken
+//!   judge. The status reports the judge as `failing`, and none of the submissions are parked.
+//!
+//! Any submitter can make a checker fail or ask for a folder that Landlock can't provide, so those errors always count
+//! as failed attempts and never mark the judge as `failing`.
 
 use std::collections::HashSet;
 use std::time::Duration;

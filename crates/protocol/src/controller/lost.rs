@@ -1,4 +1,7 @@
 //! Detects lost jobs. The controller reports no losses and cannot look up a job.
+//!
+//! An overdue job gets another 80 seconds for its result. It's lost if the judge reports on a job that was sent after
+//! this one became overdue.
 
 use std::time::Duration;
 

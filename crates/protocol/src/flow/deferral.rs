@@ -5,6 +5,9 @@
 //!
 //! The judger refuses the others, which are then *deferred*: they wait in the outbox, outside their users' queues,
 //! until the judger's status no longer names what they lack.
+//!
+//! A deferral is a response with the status 424. Because stuck jobs don't count, their lane can exceed its cap once
+//! they start. A delayed job doesn't occupy a slot, but it counts because it's about to start.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -5,6 +5,9 @@
 //!
 //! The caps apply first. A delayed job counts only under its lane's cap, and a stuck one under none. The size of a
 //! lane's stream also bounds publishing.
+//!
+//! When a user's jobs start in quick succession, a few more of them may wait at the judger to keep every slot busy.
+//! They don't delay anyone else, because the judger picks the next job by user.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -1,4 +1,10 @@
 //! Stores the old pipeline's verdicts of shadow submissions, and compares them with those of this service.
+//!
+//! * All verdicts for a failed compilation are treated as equal, because many judges don't distinguish between them.
+//! * An old verdict of `partially_accepted` agrees with any verdict except `accepted`, as long as the submission has
+//!   points.
+//! * The old pipeline may have rounded its scores, so both 66 and 67 agree with 66.67 out of 100. The gap has to be
+//!   less than a tenth of the problem's points.
 
 use chrono::{DateTime, Utc};
 use diesel_async::RunQueryDsl;

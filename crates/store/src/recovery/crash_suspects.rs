@@ -4,6 +4,9 @@
 //! a time, beside ordinary work. The innocent ones then get their verdicts, and only the cause collects more crashes.
 //!
 //! A failover counts only while the replaced judger stays silent. If it responds again, its process has not ended.
+//!
+//! A takeover because the sandboxes failed counts too. Most takeovers have other causes, so they don't count the first
+//! time that a job is lost.
 
 use std::collections::HashMap;
 use std::time::Duration;

@@ -2,6 +2,9 @@
 //!
 //! To be compiled, it is judged as if it were a submission. A mistake is then a verdict and no system error, so
 //! nothing is retried, and no notice pages anybody.
+//!
+//! The answer is only tried if it's 32 KiB or smaller. Rejecting it is just a warning, because some answers only
+//! contain hints for the checker.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,6 +2,8 @@
 //!
 //! An [`Export`] first lists its submissions. It then reads and packs a few of them for each part of the zip, so it
 //! holds no connection while its reader is slow.
+//!
+//! If no submissions match, the zip contains only an empty list.
 
 mod packer;
 mod paths;

@@ -1,4 +1,8 @@
 //! Turns ids and file names into paths that are safe and distinct on Linux, macOS and Windows.
+//!
+//! Names keep their letters and combining marks in any script, and folder names are limited to 80 characters.
+//! Characters that aren't safe in a path are replaced with `_`, and if two names differ only in case, one of them gets
+//! a number.
 
 use std::collections::HashMap;
 

@@ -35,6 +35,13 @@
 //!   so they take turns, at most once in ten minutes.
 //! * A pause of the polls, as in an outage of PostgreSQL, counts against no judger.
 //! * A drained judger never succeeds another.
+//!
+//! While there's work to do, each replica polls once a second. After a takeover, the open jobs are resent about a
+//! second later and start over, so there's no switch back, and no takeover that wouldn't help:
+//!
+//! * The standby is affected by the same failure, for example because both judgers use the same dead sandbox.
+//! * One replica can't reach the active judger, but another one can. The other replica then sends the jobs.
+//! * A job is failing because of its own program, checker or URL.
 
 mod evidence;
 mod findings;

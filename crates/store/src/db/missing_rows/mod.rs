@@ -1,4 +1,7 @@
 //! Explains why rows that the service needs seem to be gone. PostgreSQL reports no error for either cause.
+//!
+//! If only the role that runs `judge-relay status` can't see the rows, the notice just warns that the status is
+//! incomplete.
 
 use std::fmt;
 

@@ -1,4 +1,7 @@
 //! Changes a lane's settings, unless that would stop the other lanes.
+//!
+//! If the reserves added up to the global cap, the other lanes couldn't send anything. The command line checks them
+//! against the cap that the replicas last used, or 512 if they haven't judged anything yet.
 
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};

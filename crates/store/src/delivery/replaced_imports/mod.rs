@@ -3,6 +3,8 @@
 //! The imported one counts until the live one has a verdict, and is excluded in that verdict's transaction. There is no
 //! event: a backend finds its row by the external id, and would exclude the live verdict. For the same reason, a
 //! replaced submission is never rejudged, and a rejudge that is still open ends without an event.
+//!
+//! The imported one stays excluded for good. If an operator had already excluded it, the live one is excluded too.
 
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;

@@ -3,6 +3,11 @@
 //!
 //! Nothing records the progress. Each step finds the next work in the tables, so an erasure continues after a crash,
 //! and also undoes what a rejudge starts meanwhile.
+//!
+//! Submissions are deleted once their cancellations and exclusions are in the event log, along with their idempotency
+//! keys, dead letters and import records. Blanked copies of those events replace the user's entries in the Redis
+//! stream. If Redis is short of memory, the copies follow later, and the erasure doesn't wait for them. The last step
+//! also deletes the results, counters, disqualifications and hand-ins that expired submissions have left behind.
 
 pub mod events;
 pub mod other_users;
