@@ -1,4 +1,7 @@
 //! The web interface for operators, served at `/dashboard`. See this crate's README.md.
+//!
+//! The dashboard calls the regular API, which is mounted a second time under `/dashboard/api`. As a result, every
+//! action is authorized and audited in one place.
 
 mod assets;
 mod chart;

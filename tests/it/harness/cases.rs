@@ -22,6 +22,7 @@ impl<Setup, Function: AsyncFn(&Setup)> Case<Setup> for Function {
 }
 
 /// Runs the cases one after another, and then fails with the names of those that have failed.
+/// You can only select the test as a whole, not one of its cases.
 pub async fn run_cases<Setup>(setup: &Setup, cases: &[&dyn Case<Setup>]) {
     let mut failed = Vec::new();
     for case in cases {
