@@ -15,7 +15,7 @@ use crate::call::{Call, Read, Reply};
 use crate::error::ApiError;
 use crate::openapi_routes::REPORT_REFUSED;
 use crate::query::{QueryString, query};
-use crate::shared_tables::TableKey;
+use crate::shared_tables::{Snapshot, TableKey};
 
 pub const PAGE_DEFAULT: u16 = 100;
 const SORTED_PAGES_MAX: usize = 5;
@@ -107,8 +107,13 @@ pub async fn for_sorting(
     after: Option<String>,
 ) -> Result<Arc<ResultTable>, ApiError> {
     let key = TableKey { tenant: caller.tenant.clone(), filter: conditions.filter(), after: after.unwrap_or_default() };
-    let actions = api.store(result_table::latest_actions(&api.pool, &key.tenant, &key.filter)).await?;
-    api.shared_tables.get(&key, actions, sortable_pages(api, caller, &key.filter, &key.after)).await
+    let actions = async || api.store(result_table::latest_actions(&api.pool, &key.tenant, &key.filter)).await;
+    let read = async {
+        let actions = in_turn(api, &key.filter, actions()).await?;
+        let table = sortable_pages(api, caller, &key.filter, &key.after).await?;
+        Ok(Snapshot { actions, table: Arc::new(table) })
+    };
+    api.shared_tables.get(&key, actions(), Box::pin(read)).await
 }
 
 /// As many users as a reader may sort at once. A table without a scope is costlier, and gets fewer.
@@ -140,7 +145,6 @@ async fn page(
     page_in_turn(api, caller, &filter, after, limit).await
 }
 
-/// Pages of tables wait for each other. The row of one user is cheap, and does not wait.
 async fn page_in_turn(
     api: &Api,
     caller: &Caller,
@@ -148,6 +152,15 @@ async fn page_in_turn(
     after: String,
     limit: u16,
 ) -> Result<ResultTable, ApiError> {
-    let read = Box::pin(async { Ok(results::page(api.session(caller), filter, &after, limit).await?) });
+    in_turn(api, filter, async { Ok(results::page(api.session(caller), filter, &after, limit).await?) }).await
+}
+
+/// Reads for tables wait for each other. The row of one user is cheap, and does not wait.
+async fn in_turn<T>(
+    api: &Api,
+    filter: &ResultFilter,
+    read: impl Future<Output = Result<T, ApiError>>,
+) -> Result<T, ApiError> {
+    let read = Box::pin(read);
     if filter.user_id.is_some() { read.await } else { api.result_tables.run(api, read).await }
 }

@@ -31,22 +31,35 @@ type Slot = Arc<Turn<Option<FinishedRead>>>;
 #[derive(Default)]
 pub(crate) struct SharedTables(Mutex<HashMap<TableKey, Slot>>);
 
+#[derive(Clone)]
+pub(crate) struct Snapshot {
+    /// The value of `latest_actions` before the table was read.
+    pub(crate) actions: String,
+    pub(crate) table: Arc<ResultTable>,
+}
+
 struct FinishedRead {
     began_at: Instant,
     ended_at: Instant,
-    /// The operators' latest actions before it began.
-    actions: String,
-    outcome: Result<Arc<ResultTable>, ApiError>,
+    outcome: Result<Snapshot, ApiError>,
 }
 
 impl FinishedRead {
-    fn serves(&self, asked_at: Instant, actions: &str) -> bool {
-        match &self.outcome {
+    async fn serves(
+        &self,
+        asked_at: Instant,
+        actions: impl Future<Output = Result<String, ApiError>>,
+    ) -> Result<bool, ApiError> {
+        Ok(match &self.outcome {
             // If each waiting reader tried again in turn, the last would wait for minutes.
             Err(_) => asked_at < self.ended_at,
             Ok(_) if asked_at < self.began_at => true,
-            Ok(table) => table.items.len() > SMALL_USERS_MAX && self.is_recent() && self.actions == actions,
-        }
+            Ok(last) => last.table.items.len() > SMALL_USERS_MAX && self.is_recent() && last.actions == actions.await?,
+        })
+    }
+
+    fn table(&self) -> Result<Arc<ResultTable>, ApiError> {
+        self.outcome.clone().map(|snapshot| snapshot.table)
     }
 
     fn is_recent(&self) -> bool {
@@ -55,23 +68,25 @@ impl FinishedRead {
 }
 
 impl SharedTables {
-    /// Runs `read`, unless another reader's table will do. `actions` is the current value of `latest_actions`.
+    /// Runs `read`, unless another reader's table will do. `actions` reads `latest_actions`, and only runs if the answer
+    /// depends on it, so a crowd of readers needs one connection at a time.
     pub(crate) async fn get(
         &self,
         key: &TableKey,
-        actions: String,
-        read: impl Future<Output = Result<ResultTable, ApiError>>,
+        actions: impl Future<Output = Result<String, ApiError>>,
+        read: impl Future<Output = Result<Snapshot, ApiError>>,
     ) -> Result<Arc<ResultTable>, ApiError> {
         let asked_at = Instant::now();
         let slot = self.slot(key);
         let mut last = slot.lock().await;
-        if let Some(last) = last.as_ref().filter(|last| last.serves(asked_at, &actions)) {
-            return last.outcome.clone();
+        if let Some(last) = last.as_ref()
+            && last.serves(asked_at, actions).await?
+        {
+            return last.table();
         }
         let began_at = Instant::now();
-        let outcome = read.await.map(Arc::new);
-        *last = Some(FinishedRead { began_at, ended_at: Instant::now(), actions, outcome: outcome.clone() });
-        outcome
+        let outcome = read.await;
+        last.insert(FinishedRead { began_at, ended_at: Instant::now(), outcome }).table()
     }
 
     /// Also forgets the tables that can't serve anyone anymore.
@@ -112,10 +127,12 @@ mod tests {
                 sleep(MOMENT).await;
                 self.reads.set(self.reads.get() + 1);
                 let items = (0..users.ok_or(ApiError::TooManyReports)?).map(|_| ResultRow::default()).collect();
-                Ok(ResultTable { problems: Vec::new(), items, next: None, late_submissions: self.reads.get() })
+                let table = ResultTable { problems: Vec::new(), items, next: None, late_submissions: self.reads.get() };
+                Ok(Snapshot { actions: actions.to_owned(), table: Arc::new(table) })
             };
             let key = TableKey { tenant: tenant.to_owned(), ..TableKey::default() };
-            self.tables.get(&key, actions.to_owned(), read).await.ok().map(|table| table.late_submissions)
+            let table = self.tables.get(&key, async { Ok(actions.to_owned()) }, read).await;
+            table.ok().map(|table| table.late_submissions)
         }
 
         /// Fifty readers arrive while the first one's read is running.
