@@ -15,7 +15,8 @@ pub(crate) async fn record(api: &Api, request: &HttpRequest, caller: &Caller, er
         return;
     }
     let Some(action) = action_of(request) else { return };
-    let (target, outcome) = (target_of(request), error.problem_details().title);
+    let target = target_of(request);
+    let outcome = error.problem_details().title;
     let details = json!({ "tenant": caller.tenant, "caller_role": caller.role.as_str() });
     let action = Action { actor: &caller.name, action, target, outcome: &outcome, details };
     if let Err(failure) = api.store(audit::record_rejection(&api.pool, &action)).await {

@@ -79,7 +79,8 @@ fn final_text(command: &EraseUser, erasure: &Erasure) -> String {
     if !erasure.found {
         return not_found_text(command, erasure);
     }
-    let (scope, deleted) = (scope_text(command), erasure.deleted);
+    let scope = scope_text(command);
+    let deleted = erasure.deleted;
     let mut paragraphs =
         vec![visible::line(&format!("The user is erased{scope}. Deleted submissions, shadows and runs: {deleted}."))];
     paragraphs.extend(elsewhere_text(erasure));

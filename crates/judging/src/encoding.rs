@@ -200,7 +200,8 @@ mod tests {
 
     #[test]
     fn only_the_last_part_must_end_with_a_whole_character() {
-        let (mut decoder, mut text) = (Encoding::UTF_8.new_decoder(), String::new());
+        let mut decoder = Encoding::UTF_8.new_decoder();
+        let mut text = String::new();
         decoder.append(b"a\xe5\xa5", false, &mut text, |_| '?');
         decoder.append(b"\xbd\xe5\xa5", true, &mut text, |_| '?');
         assert_eq!(text, "a好?");

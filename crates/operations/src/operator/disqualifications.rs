@@ -90,7 +90,8 @@ pub async fn reinstate(session: Session<'_>, input: Input<ChangeDisqualification
 
 /// Returns the number of submissions that have changed.
 async fn follow(session: Session<'_>, subject: Subject<'_>) -> Outcome<i64> {
-    let (mut changed, mut before) = (0, None);
+    let mut changed = 0;
+    let mut before = None;
     loop {
         let step = session.store(store::follow(session.pool, subject, before)).await?;
         changed += step.changed;

@@ -122,7 +122,8 @@ pub(crate) async fn lock(
 
 fn from_row(row: Row) -> StoreResult<(SubmissionId, LockedSubmission)> {
     let Row { id, lifecycle, verdict_generation, newest_heard, exclusion, is_replaced } = row;
-    let (exclusion, is_user_disqualified) = (exclusion.stored(), exclusion.is_user_disqualified);
+    let is_user_disqualified = exclusion.is_user_disqualified;
+    let exclusion = exclusion.stored();
     let lifecycle = lifecycle.of_submission(id)?;
     let verdict_generation = verdict_generation.map(Generation);
     let newest_heard = newest_heard.map(Generation);

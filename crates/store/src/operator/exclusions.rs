@@ -97,7 +97,8 @@ async fn change_in(
 ) -> StoreResult<Vec<Answered<()>>> {
     let excludes = asked.change == ExclusionChange::Exclude;
     let found = lifecycle::lock(connection, asked.tenant, ids).await?;
-    let (mut changes, mut refused) = (Vec::new(), HashMap::new());
+    let mut changes = Vec::new();
+    let mut refused = HashMap::new();
     for (&id, row) in &found {
         match asked.change.decide(row) {
             Ok(to) => changes.push(Exclude { id, row, to }),

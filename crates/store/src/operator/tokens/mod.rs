@@ -280,7 +280,8 @@ pub async fn change(
             let Some(newest) = live.last() else { return Ok(Err(TokenRefusal::Missing)) };
             let mut token: Token = decoded(newest)?;
             if let Some(refusal) = refusal(by, &token, live.len() > 1, change) {
-                let (outcome, details) = (refusal.to_string(), serde_json::json!({ "tenant": token.tenant }));
+                let outcome = refusal.to_string();
+                let details = serde_json::json!({ "tenant": token.tenant });
                 let action =
                     Action { actor: by.name, action: change.action(), target: name, outcome: &outcome, details };
                 audit::record(connection, &action).await?;
