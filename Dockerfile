@@ -7,7 +7,7 @@ FROM scratch AS testlib
 ADD --checksum=sha256:bb323e3c89285214966076e0d23d5a295c5f6126da7ff198c1276ddb95ecb1a0 \
     https://raw.githubusercontent.com/MikeMirzayanov/testlib/1e4e8a24c79c6bad3becbdb5a332ffc352b7d5dd/testlib.h /
 
-FROM rust:1.95-slim-bookworm AS build
+FROM rust:1.100-slim-bookworm AS build
 WORKDIR /build
 # For scripts/licences.
 RUN apt-get update && apt-get install -y --no-install-recommends jq

@@ -157,7 +157,7 @@ fn verified(keys: &CallbackKeys, text: &str) -> Option<AuthenticCallback> {
 /// Replaces, inserts or removes characters, as triples of bytes say.
 fn edited(text: &str, edits: &[u8]) -> String {
     let mut bytes = text.as_bytes().to_vec();
-    for edit in edits.chunks_exact(3).take(8) {
+    for edit in edits.as_chunks::<3>().0.iter().take(8) {
         let at = usize::from(edit[0]) % bytes.len().max(1);
         match edit[1] % 3 {
             0 if at < bytes.len() => bytes[at] = edit[2],

@@ -44,7 +44,9 @@ pub(super) fn check(options: &CheckOptions) -> ExitCode {
     }
     let is_ok = findings.0.iter().all(|finding| finding.outcome != Outcome::Failed);
     if options.json {
-        print(&serde_json::json!({ "ok": is_ok, "checks": findings.0 }));
+        if print(&serde_json::json!({ "ok": is_ok, "checks": findings.0 })) != ExitCode::SUCCESS {
+            return ExitCode::FAILURE;
+        }
     } else {
         findings.0.iter().for_each(print_line);
     }

@@ -162,7 +162,9 @@ impl Operation {
 
     pub(super) fn print(&self, said: &CommandOutput) -> ExitCode {
         if self.json {
-            super::print(&said.json);
+            if super::print(&said.json) != ExitCode::SUCCESS {
+                return ExitCode::FAILURE;
+            }
         } else if said.is_refusal() {
             return super::fail(&said.text);
         } else if !said.text.is_empty() {

@@ -85,7 +85,7 @@ fn of_url(url: &str) -> Result<Parameters, &'static str> {
 /// Repeated hosts and ports are a list, as in tokio-postgres. Of other values, the last counts.
 fn add(parameters: &mut Parameters, name: &str, value: Vec<u8>) {
     match parameters.get_mut(name) {
-        Some(list) if matches!(name, "host" | "hostaddr" | "port") => list.extend([b','].into_iter().chain(value)),
+        Some(list) if matches!(name, "host" | "hostaddr" | "port") => list.extend(b",".iter().copied().chain(value)),
         _ => drop(parameters.insert(name.to_owned(), value)),
     }
 }

@@ -1,5 +1,6 @@
 //! Pools: which connections are handed out.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use diesel_async::RunQueryDsl;
@@ -21,7 +22,7 @@ async fn a_connection_whose_server_takes_no_writes_any_more_is_thrown_away() {
     // A single connection, as after a failover: open, answering, and good for nothing.
     let pool = pool(&database.stores.database_url, 1);
     let refused = heartbeat(&pool, Uuid::new_v4(), "test").await;
-    assert!(matches!(&refused, Err(StoreError::Temporary { sqlstate, .. }) if sqlstate == "25006"), "{refused:?}");
+    assert_matches!(&refused, Err(StoreError::Temporary { sqlstate, .. }) if sqlstate == "25006");
     assert!(pool.answers().await, "where nothing else is to be had, reading goes on");
     alter("reset default_transaction_read_only").await;
     // The connection that was made meanwhile is found out by its own first write.

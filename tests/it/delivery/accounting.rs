@@ -1,6 +1,7 @@
 //! Counters: what each verdict moves, exactly once, on real PostgreSQL; checked against a recomputation from the submissions.
 //! Not the decision which finish counts: that is enumerated in `protocol::submission`.
 
+use std::assert_matches;
 use std::task::Poll;
 
 use futures_util::future::{join_all, poll_immediate};
@@ -107,7 +108,7 @@ async fn five_steps_of_deliveries_rejudges_and_a_rollback_count_exactly_once() {
     database.execute("alter table counter_moves add constraint broken check (false) not valid").await;
     let refused =
         judge_results::apply(&database.pool, &[finish(&fourth_attempt, "Accepted")], &result_rules(), 0.5).await;
-    assert!(matches!(refused, Err(StoreError::Refused(_))), "{refused:?}");
+    assert_matches!(refused, Err(StoreError::Refused(_)));
     assert_eq!(database.state(fourth).await, "judging", "not judged");
     assert_eq!(database.vector().await, "[3,1,3,1,3,1,3,1]");
     assert_eq!(database.row("select count(*) from processed_events").await, "7");
@@ -131,7 +132,7 @@ async fn one_row_that_breaks_a_rule_takes_its_whole_batch_back() {
 
     let batch = [finish(&good, "Accepted"), finish(&bad, "Accepted")];
     let refused = judge_results::apply(&database.pool, &batch, &result_rules(), 0.5).await;
-    assert!(matches!(refused, Err(StoreError::Refused(_))), "{refused:?}");
+    assert_matches!(refused, Err(StoreError::Refused(_)));
     assert_eq!(database.vector().await, "[0,0,0,0,0,0,0,0]");
     assert_eq!(database.row("select count(*) from results").await, "0");
 

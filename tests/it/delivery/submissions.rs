@@ -1,5 +1,7 @@
 //! How a submission enters: once per key, and with its intent or not at all.
 
+use std::assert_matches;
+
 use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_protocol::SubmissionId;
@@ -114,7 +116,7 @@ async fn what_is_rolled_back_has_neither_row_nor_intent() {
     {
         database.execute(&format!("alter table {broken}")).await;
         let refused = submit(&database.pool, TENANT, &[new_submission("key"), new_submission("other")]).await;
-        assert!(matches!(refused, Err(StoreError::Refused(_))), "{refused:?}");
+        assert_matches!(refused, Err(StoreError::Refused(_)));
         assert_eq!(database.row(ROWS).await, "0 0 0");
         let table = broken.split(' ').next().unwrap();
         database.execute(&format!("alter table {table} drop constraint broken")).await;

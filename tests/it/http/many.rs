@@ -18,7 +18,7 @@ async fn lists_and_counts_take_the_same_conditions() {
     let scene = scene().await;
     let (one, parked) = (scene.made("one").await, scene.parked("parked").await);
     assert_eq!(listed(&scene, "state=open&lane=default").await, [parked.clone(), one.clone()]);
-    assert_eq!(listed(&scene, &format!("q={}", &parked)).await, std::slice::from_ref(&parked));
+    assert_eq!(listed(&scene, &format!("q={parked}")).await, std::slice::from_ref(&parked));
     assert_eq!(listed(&scene, &format!("state=pending&q={}", &parked[..6])).await, [one]);
     assert!(listed(&scene, "stuck_seconds=3600").await.is_empty());
     assert!(listed(&scene, "to=2020-01-01T00:00:00Z").await.is_empty());

@@ -9,7 +9,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use x509_cert::der::asn1::AnyRef;
 use x509_cert::der::oid::AssociatedOid;
-use x509_cert::der::{self, Decode, Tagged};
+use x509_cert::der::{self, Decode, Tag, Tagged};
 use x509_cert::ext::Extensions;
 use x509_cert::ext::pkix::{BasicConstraints, KeyUsage};
 
@@ -38,7 +38,8 @@ fn parse(path: &Path, pem: &[u8]) -> anyhow::Result<Vec<CertificateDer<'static>>
 /// Only the deciding fields are decoded. `x509_cert::Certificate` and `BasicConstraints` refuse some authorities that
 /// OpenSSL accepts: those with a long serial number, a date before 1970, or a path length above 255.
 fn is_authority(certificate: &[u8]) -> der::Result<bool> {
-    let [signed, _algorithm, _signature] = <[AnyRef<'_>; 3]>::from_der(certificate)?;
+    let parts = Vec::<AnyRef<'_>>::from_der(certificate)?;
+    let [signed, _algorithm, _signature] = parts[..] else { return Err(Tag::Sequence.value_error().into()) };
     let fields: Vec<AnyRef<'_>> = signed.decode_as()?;
     let extensions = match &fields[..] {
         // Version 1 has no extensions. As in OpenSSL, it is an authority if it has signed itself.

@@ -44,6 +44,7 @@ pub fn system_client_config() -> ClientConfig {
     builder.with_root_certificates(SYSTEM_ROOTS.clone()).with_no_client_auth()
 }
 
+#[expect(deprecated, reason = "ring has no post-quantum key exchange, but aws-lc adds a large C library to each build")]
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }

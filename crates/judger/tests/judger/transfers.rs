@@ -1,5 +1,6 @@
 //! Large test data and outputs on their way between the judger and its sandboxes.
 
+use std::assert_matches;
 use std::io::Write;
 use std::net::TcpListener;
 use std::thread;
@@ -65,7 +66,7 @@ fn jobs_go_to_their_test_data() {
         rig.expect(&problems[problem], "Accepted");
         usize::from(sandboxes[0].server.sent_bytes() == before)
     });
-    assert!(matches!(judged_in, [0, 1, 1, 0] | [1, 0, 0, 1]), "{judged_in:?}");
+    assert_matches!(judged_in, [0, 1, 1, 0] | [1, 0, 0, 1]);
 }
 
 #[test]

@@ -219,7 +219,7 @@ impl DrillReport {
         line(format!("\n{} (seed {}, {} replicas)", self.drill, self.seed, self.replicas));
         let head = ["seconds until it works again after", "panic", "stop", "hang"].map(str::to_owned);
         let recoveries = restart::table(&self.recoveries);
-        let head = Some(head).filter(|_| !recoveries.is_empty());
+        let head = (!recoveries.is_empty()).then_some(head);
         for [actor, panic, stop, hang] in head.into_iter().chain(recoveries) {
             line(format!("  {actor:<36}{panic:>8}{stop:>8}{hang:>8}"));
         }

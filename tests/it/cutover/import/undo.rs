@@ -1,5 +1,7 @@
 //! Undoing a run of the import: all of it, or nothing.
 
+use std::assert_matches;
+
 use judge_relay_store::delivery::counters;
 use judge_relay_store::recovery::reconciliation;
 use judge_relay_store::reports::search;
@@ -97,5 +99,5 @@ async fn it_sees_a_change_that_commits_while_it_waits() {
         other.batch_execute("commit").await.unwrap();
     };
     let (answer, ()) = tokio::join!(undone, commit);
-    assert!(matches!(answer, Ok(judge_relay_store::audit::Answered::Refused(_))), "{answer:?}");
+    assert_matches!(answer, Ok(judge_relay_store::audit::Answered::Refused(_)));
 }

@@ -1,5 +1,7 @@
 //! The content of entries: buffered finishes, and unreadable entries.
 
+use std::assert_matches;
+
 use judge_relay_protocol::{Destination, Generation, JudgeId, SubmissionId};
 use judge_relay_stream::{BufferedFinish, JudgeRequested, StreamError, Undecodable};
 use uuid::Uuid;
@@ -20,12 +22,12 @@ async fn a_finish_waits_in_the_results_stream_while_it_is_there_and_has_room() {
     let test = Test::empty().await;
     let body = b"\0\xFF{\"not\": utf8";
     let missing = test.streams.buffer_finish(&finish(body), 2).await;
-    assert!(matches!(missing, Err(StreamError::Missing(_))), "{missing:?}");
+    assert_matches!(missing, Err(StreamError::Missing(_)));
     test.streams.create(&Destination::RESULTS).await.unwrap();
     test.streams.buffer_finish(&finish(body), 2).await.unwrap();
     test.streams.buffer_finish(&finish(b""), 2).await.unwrap();
     let full = test.streams.buffer_finish(&finish(body), 2).await;
-    assert!(matches!(full, Err(StreamError::Full(_))), "{full:?}");
+    assert_matches!(full, Err(StreamError::Full(_)));
 
     let entries = test.streams.read_new(ONE, &[(Destination::RESULTS, 9)]).await.unwrap();
     let read: Vec<_> = entries.iter().map(BufferedFinish::read).collect();

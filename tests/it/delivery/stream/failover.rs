@@ -1,5 +1,7 @@
 //! A failover: the name leads to another server, and connections to the old one stay open.
 
+use std::assert_matches;
+
 use judge_relay_lab::stores::{PrivateRedis, StoreOptions};
 use judge_relay_protocol::health::HealthCause;
 use judge_relay_stream::{StreamError, StreamOptions, Streams};
@@ -32,7 +34,7 @@ async fn connections_to_a_server_that_has_become_a_replica_are_thrown_away() {
     let _: () = redis::cmd("REPLICAOF").arg("127.0.0.1").arg(1).query_async(&mut admin).await.unwrap();
     tcp_proxy.redirect_to_redis(&new.url());
     let refused = streams_under_test.create(LANE).await;
-    assert!(matches!(refused, Err(StreamError::Unavailable { cause: HealthCause::RedisReadOnly, .. })), "{refused:?}");
+    assert_matches!(refused, Err(StreamError::Unavailable { cause: HealthCause::RedisReadOnly, .. }));
     for number in 10..16 {
         assert!(is_now(&append(number).await.unwrap()[0]), "every connection leads to the new one");
     }
@@ -49,6 +51,6 @@ async fn a_refused_write_has_its_cause() {
         let server = PrivateRedis::start(&StoreOptions::disposable()).unwrap();
         server.tell(command).unwrap();
         let refused = streams(&server.url()).takes_writes().await;
-        assert!(matches!(refused, Err(StreamError::Unavailable { cause, .. }) if cause == expected), "{refused:?}");
+        assert_matches!(refused, Err(StreamError::Unavailable { cause, .. }) if cause == expected);
     }
 }

@@ -10,6 +10,7 @@ mod report;
 mod sentinel;
 mod servers;
 
+use std::assert_matches;
 use std::time::Duration;
 
 use judge_relay_protocol::{Destination, Generation, SubmissionId};
@@ -133,11 +134,11 @@ async fn a_missing_stream_is_said_and_not_created() {
     assert_eq!(test.append(&[event(1), event(2)]).await, [Appended::StreamMissing, Appended::StreamMissing]);
     assert_eq!(test.streams.missing(LANE).await.unwrap(), Some("stream"));
     let read = test.streams.read_new(ONE, &[(LANE.clone(), 1)]).await;
-    assert!(matches!(read, Err(StreamError::Missing(_))), "{read:?}");
+    assert_matches!(read, Err(StreamError::Missing(_)));
     let read = test.streams.read_own(ONE, LANE, "0", 1).await;
-    assert!(matches!(read, Err(StreamError::Missing(_))), "{read:?}");
+    assert_matches!(read, Err(StreamError::Missing(_)));
     let pending = test.streams.pending(LANE, "-", 1).await;
-    assert!(matches!(pending, Err(StreamError::Missing(_))), "{pending:?}");
+    assert_matches!(pending, Err(StreamError::Missing(_)));
     let key = test.key.clone();
     assert_eq!(test.run::<u8>(&["EXISTS", &key]).await, 0);
 
@@ -156,7 +157,7 @@ async fn a_missing_group_is_said_and_a_new_one_reads_from_the_beginning() {
     test.run::<u8>(&["XGROUP", "DESTROY", &key, GROUP]).await;
     assert_eq!(test.streams.missing(LANE).await.unwrap(), Some("group"));
     let read = test.streams.read_new(ONE, &[(LANE.clone(), 1)]).await;
-    assert!(matches!(read, Err(StreamError::Missing(_))), "{read:?}");
+    assert_matches!(read, Err(StreamError::Missing(_)));
     test.streams.create(LANE).await.unwrap();
     assert_eq!(test.read(OTHER).await.len(), 2);
 }

@@ -72,7 +72,9 @@ impl Certificates {
     fn server(&self, name: &str) -> Arc<ServerConfig> {
         let chain = tls::certificates(&self.path(name)).unwrap();
         let key = PrivateKeyDer::from_pem_file(self.path(name).with_extension("key")).unwrap();
-        Arc::new(ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key).unwrap())
+        let provider = Arc::clone(tls::system_client_config().crypto_provider());
+        let builder = ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions().unwrap();
+        Arc::new(builder.with_no_client_auth().with_single_cert(chain, key).unwrap())
     }
 }
 

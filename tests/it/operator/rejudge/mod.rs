@@ -16,6 +16,8 @@ mod unfinished;
 mod versions;
 mod waiting;
 
+use std::assert_matches;
+
 use judge_relay_protocol::submission::Applied;
 use judge_relay_protocol::{Destination, Generation, SubmissionId, Verdict};
 use judge_relay_store::audit::Answered;
@@ -183,7 +185,7 @@ async fn a_generation_that_moved_on_is_not_rejudged_from_an_old_look() {
     let command = RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "ann", patch: None, reason: None };
     let item = RejudgeItem { submission, from: Generation(1), request: None };
     let answer = rejudge::rejudge(&database.pool, item, &command).await.unwrap();
-    assert!(matches!(answer, Answered::Refused(_)), "{answer:?}");
+    assert_matches!(answer, Answered::Refused(_));
     assert_eq!(database.row("select generation, last_sequence from submissions").await, "2 2");
 }
 

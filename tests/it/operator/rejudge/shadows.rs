@@ -1,5 +1,7 @@
 //! Shadow batches: rejudged for comparison, then applied or discarded, despite crashes and concurrent changes.
 
+use std::assert_matches;
+
 use judge_relay::actors::operator::rejudge_runner::pass;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::audit::Answered;
@@ -129,7 +131,7 @@ async fn nothing_that_stands_is_touched_until_an_operator_applies_the_difference
     let again = shadows::apply(&relay.engine().pool, TENANT, id, Choice::Except(&[]), Unfinished::LeaveOut, "ann")
         .await
         .unwrap();
-    assert!(matches!(again, Answered::Refused(_)), "{again:?}");
+    assert_matches!(again, Answered::Refused(_));
 }
 
 #[actix::test]

@@ -1,5 +1,7 @@
 //! Deleting a problem: what prevents it, what stays, and races with submissions.
 
+use std::assert_matches;
+
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::audit::Answered;
 use judge_relay_store::problems::deletion::{self, DELETED};
@@ -64,7 +66,7 @@ async fn an_uncommitted_submission_wins() {
         until(&database.client, WAITING, "1").await;
         site.batch_execute("commit").await.unwrap();
     });
-    assert!(matches!(answered, Ok(Answered::Refused(_))), "{answered:?}");
+    assert_matches!(answered, Ok(Answered::Refused(_)));
 }
 
 #[tokio::test]

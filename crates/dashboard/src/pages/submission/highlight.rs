@@ -82,7 +82,10 @@ pub(in crate::pages) async fn lines(source: &str, extension: &'static str, patie
     let key: [u8; 32] = Sha256::new().chain_update(extension).chain_update(":").chain_update(source).finalize().into();
     let cached = || cache().iter().find(|(other, _)| *other == key).map(|(_, lines)| Arc::clone(lines));
     let work = async {
-        let mut grammars = Some(GRAMMARS.lock().await).filter(|_| cached().is_none())?;
+        let mut grammars = GRAMMARS.lock().await;
+        if cached().is_some() {
+            return None;
+        }
         let (source, (running, ended)) = (source.to_owned(), oneshot::channel::<()>());
         // Not the runtime's blocking pool, for which a shutdown would wait.
         let thread = std::thread::Builder::new().name("highlight".to_owned()).spawn(move || {

@@ -106,7 +106,7 @@ mod tests {
     #[async_trait(?Send)]
     impl Sandbox for Checked {
         async fn check(&self) -> Result<(), SandboxError> {
-            let counted = self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
+            let counted = self.0.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
             counted.map(drop).map_err(|_| SandboxError::Unreachable("refused".to_owned()))
         }
 

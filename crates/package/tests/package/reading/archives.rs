@@ -1,5 +1,7 @@
 //! Archives as people make them, links, damage and zip bombs.
 
+use std::assert_matches;
+
 use judge_relay_judging::problem::{FileHash, UploadOptions};
 use judge_relay_package::{Bounds, Destination, Error, Input};
 use rawzip::extra_fields::ExtraFieldId;
@@ -159,12 +161,13 @@ fn a_local_zip_has_the_same_size_limit_as_a_sent_one() {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, &zip).unwrap();
     let read_up_to = |packed_bytes| {
-        let (input, bounds) = (Input::Local(file.path().into()), Bounds { packed_bytes, ..Bounds::default() });
+        let input = Input::Local(file.path().into());
+        let bounds = Bounds { packed_bytes, ..Bounds::default() };
         judge_relay_package::read(input, &UploadOptions::default(), &bounds, &Destination::default())
     };
     read_up_to(zip.len() as u64).unwrap();
     let error = read_up_to(zip.len() as u64 - 1).unwrap_err();
-    assert!(matches!(&error, Error::TooLarge(message) if message.contains("upload the folder")), "{error:?}");
+    assert_matches!(&error, Error::TooLarge(message) if message.contains("upload the folder"));
 }
 
 #[test]

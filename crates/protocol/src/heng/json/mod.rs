@@ -21,8 +21,8 @@ pub use printer::{print_text, stringify};
 fn plain(text: &[u8]) -> usize {
     const PIECE: usize = 16;
     let is_special = |byte: &u8| *byte < b' ' || *byte == b'"' || *byte == b'\\';
-    let is_plain = |piece: &&[u8]| !piece.iter().fold(false, |found, byte| found | is_special(byte));
-    let sure = text.chunks_exact(PIECE).take_while(is_plain).count() * PIECE;
+    let is_plain = |piece: &&[u8; PIECE]| !piece.iter().fold(false, |found, byte| found | is_special(byte));
+    let sure = text.as_chunks::<PIECE>().0.iter().take_while(is_plain).count() * PIECE;
     text[sure..].iter().position(is_special).map_or(text.len(), |at| sure + at)
 }
 
