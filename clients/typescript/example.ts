@@ -1,4 +1,4 @@
-// A judge's backend. It may crash at any line: `node dist/example.js [PROBLEM LANGUAGE FILE]` continues the work.
+// A judge's backend. It may crash at any line: `node example.ts [PROBLEM LANGUAGE FILE]` continues the work.
 import { readFileSync } from "node:fs";
 import { Relay, RelayError } from "judge-relay";
 import pg from "pg";

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import createClient from "openapi-fetch";
 import pg from "pg";
-import type { components, paths } from "./generated/relay.js";
+import type { components, paths } from "./generated/relay.ts";
 
 type Schemas = components["schemas"];
 

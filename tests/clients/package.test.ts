@@ -1,6 +1,7 @@
 // The TypeScript package against a running service. test_packages.py runs its example.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
 import { test } from "node:test";
 import {
   type Fetch,
@@ -14,7 +15,6 @@ import {
 } from "judge-relay";
 import pg from "pg";
 import { Webhook } from "standardwebhooks";
-import ts from "typescript";
 
 const relay = new Relay(process.env.RELAY ?? "", process.env.TOKEN ?? "");
 const body = JSON.parse(readFileSync("../../docs/examples/submission.json", "utf8"));
@@ -115,7 +115,7 @@ test("the README's handler refuses a bad webhook with 400", async () => {
 
 test("the README's handler keeps the newest of concurrent verdicts", async (context) => {
   const readme = readFileSync("../../clients/typescript/README.md", "utf8");
-  const code = ts.transpile(readme.match(/## Store verdicts.*?```ts\n(.*?)```/s)?.[1] ?? "", { target: 99 });
+  const code = stripTypeScriptTypes(readme.match(/## Store verdicts.*?```ts\n(.*?)```/s)?.[1] ?? "");
   const applyOnce = new Function("relay", `${code} return applyOnce`)(relay);
   const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, options: "-c search_path=typescript_readme" });
   context.after(() => pool.end());

@@ -128,7 +128,7 @@ class Examples(unittest.TestCase):
             self.check("clients/python/example.py", [sys.executable, ROOT / "clients/python/example.py"], database)
 
     def test_typescript(self) -> None:
-        command = ["node", Path("generated/typescript/dist/example.js").resolve()]
+        command = ["node", Path("generated/typescript/example.ts").resolve()]
         with psycopg.connect(os.environ["DATABASE_URL"], autocommit=True) as database:
             self.check("clients/typescript/example.ts", command, database)
 

@@ -1,7 +1,7 @@
 // The disposable installation of the TypeScript package.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Relay, startInstallation } from "./src/index.js";
+import { Relay, startInstallation } from "judge-relay";
 
 test("an installation judges for separate tenants until it's stopped", async () => {
   const installation = await startInstallation();

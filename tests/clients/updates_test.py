@@ -73,7 +73,7 @@ class Trials(unittest.TestCase):
                 marker = (steps[-1]["update"] or {"marker": marker})["marker"]
             results.append(steps)
         sent = json.dumps([[{"event": event, "service": service} for event, service in trial] for trial in trials])
-        printed = subprocess.check_output(["node", "generated/typescript/dist/deliver.js"], input=sent.encode())
+        printed = subprocess.check_output(["node", "generated/typescript/deliver.ts"], input=sent.encode())
         for in_python, in_typescript in zip(results, json.loads(printed), strict=True):
             self.assertEqual(in_python, in_typescript)
         return results

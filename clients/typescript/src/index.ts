@@ -349,7 +349,7 @@ export class Relay {
     save: (cursor: string) => unknown,
     { signal: stop, ...options }: FeedOptions = {},
   ): AsyncGenerator<Event, never> {
-    for (let after = cursor ?? ""; ; ) {
+    for (let after = cursor ?? ""; ;) {
       // "now" must become a cursor at once: repeating it after a failure would skip events.
       const query = { ...options, after, wait: after === "now" ? 0 : WAIT_SECONDS };
       const read = (signal: AbortSignal) => this.api.GET("/v1/events", { params: { query }, signal });
@@ -392,13 +392,11 @@ export class Relay {
       stop?.throwIfAborted();
       let delay = (backoff * (1 + Math.random())) / 2;
       const attempt = new AbortController();
-      const abort = () => attempt.abort();
       const expire = () =>
         attempt.abort(new DOMException(`no answer from judge-relay in ${limitSeconds} s`, "AbortError"));
       const timer = setTimeout(expire, Math.min(1000 * limitSeconds, LONGEST_TIMER_MS));
-      stop?.addEventListener("abort", abort);
       try {
-        const { data, error, response } = await call(attempt.signal);
+        const { data, error, response } = await call(stop ? AbortSignal.any([attempt.signal, stop]) : attempt.signal);
         if (data !== undefined) return data;
         delay += 1000 * (Number(response.headers.get("retry-after")) || 0);
         throw new RelayError(response.status, error);
@@ -409,7 +407,6 @@ export class Relay {
         else console.warn(`judge-relay: a request is repeated after ${failure}`);
       } finally {
         clearTimeout(timer);
-        stop?.removeEventListener("abort", abort);
       }
       await sleep(delay, undefined, { signal: stop });
     }

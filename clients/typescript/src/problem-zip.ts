@@ -28,7 +28,7 @@ export async function problemZip(files: ProblemFiles): Promise<Uint8Array> {
 
 /** Node would silently replace half of a surrogate pair, and so change the test data. */
 function addFile(entries: Zippable, name: string, content: Content): void {
-  if ([name, content].some((text) => typeof text === "string" && /\p{Surrogate}/u.test(text))) {
+  if ([name, content].some((text) => typeof text === "string" && !text.isWellFormed())) {
     throw new TypeError(`the name or text of ${JSON.stringify(name)} has half of a surrogate pair; remove it`);
   }
   entries[name] = Buffer.from(content);
