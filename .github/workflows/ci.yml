@@ -43,6 +43,9 @@ jobs:
       - uses: Swatinem/rust-cache@v2
         with:
           save-if: ${{ github.ref == 'refs/heads/main' }}
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: taiki-e/install-action@v2
         with:
           tool: cargo-nextest,mdbook
@@ -78,11 +81,15 @@ jobs:
       image: postgres:${{ matrix.version }}
       options: --init --shm-size 5g
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      # Node.js needs libatomic1.
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git libatomic1
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - name: Run the tests of the store's subjects
         run: >-
           scripts/test --system

@@ -102,6 +102,9 @@ jobs:
         with:
           persist-credentials: false
       - run: python3 -m pip wheel --no-deps --wheel-dir release ./clients/python
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: npm install && npm pack --pack-destination ../../release
         working-directory: clients/typescript
       - uses: actions/upload-artifact@v7
