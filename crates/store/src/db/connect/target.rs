@@ -165,8 +165,7 @@ fn without_hosts(from: &Config) -> Config {
         to.dbname(database);
     }
     if let Some(limit) = from.get_tcp_user_timeout() {
-        // libpq counts milliseconds, which tokio-postgres has read as seconds.
-        to.tcp_user_timeout(*limit / 1000);
+        to.tcp_user_timeout(*limit);
     }
     to
 }
