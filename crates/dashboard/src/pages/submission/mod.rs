@@ -245,7 +245,9 @@ fn facts(
             @if let Some(at) = summary.excluded_at {
                 div { dt { (context.label(L::Excluded)) } dd {
                     (time(context, at)) " " (verbatim(summary.exclusion_reason.as_deref().unwrap_or_default()))
-                    @if summary.disqualified { a href=(context.to("disqualifications")) { (context.label(L::UserIsDisqualified)) } }
+                    @if summary.disqualified {
+                        div { a href=(context.to("disqualifications")) { (context.label(L::UserIsDisqualified)) } }
+                    }
                 } }
             }
             @if context.may_operate() && outline.has_request {
