@@ -61,9 +61,12 @@ impl Write for Output {
 }
 
 type Zip = ZipArchiveWriter<BufWriter<Output>>;
+type Compressor = DeflateEncoder<Vec<u8>>;
 
 pub(super) struct Packer {
     zip: Zip,
+    /// All files share it, because setting one up costs more than compressing a program.
+    compressor: Compressor,
     written: Receiver<Vec<u8>>,
     list: BufWriter<File>,
     extent: Extent,
@@ -87,6 +90,7 @@ impl Packer {
         let (sender, written) = mpsc::channel();
         Ok(Packer {
             zip: ZipArchiveWriter::new(BufWriter::new(Output(sender))),
+            compressor: Compressor::new(Vec::new(), Compression::fast()),
             written,
             list,
             extent,
@@ -123,7 +127,7 @@ impl Packer {
         let mut names = Names::default();
         for SourceFile { path, text } in files {
             let path = format!("{folder}/{}", names.path(path));
-            add_entry(&mut self.zip, &path, submission.submitted_at, text.as_bytes())?;
+            add_entry(&mut self.zip, &mut self.compressor, &path, submission.submitted_at, text.as_bytes())?;
         }
         self.totals.sources += 1;
         self.totals.files += files.len();
@@ -133,7 +137,7 @@ impl Packer {
     /// Returns the last bytes of the zip.
     pub(super) fn finish(mut self) -> io::Result<Vec<u8>> {
         self.list.rewind()?;
-        add_entry(&mut self.zip, LIST_NAME, judge_relay_base::clock::now(), self.list.get_ref())?;
+        add_entry(&mut self.zip, &mut self.compressor, LIST_NAME, judge_relay_base::clock::now(), self.list.get_ref())?;
         self.zip.finish().map_err(io::Error::other)?.flush()?;
         Ok(take_all(&self.written))
     }
@@ -143,15 +147,21 @@ fn take_all(written: &Receiver<Vec<u8>>) -> Vec<u8> {
     written.try_iter().collect::<Vec<_>>().concat()
 }
 
-fn add_entry(zip: &mut Zip, path: &str, time: DateTime<Utc>, mut content: impl Read) -> io::Result<()> {
+fn add_entry(
+    zip: &mut Zip,
+    compressor: &mut Compressor,
+    path: &str,
+    time: DateTime<Utc>,
+    mut content: impl Read,
+) -> io::Result<()> {
     let file = zip.new_file(path).compression_method(CompressionMethod::DEFLATE);
     // Without permissions, the entry claims to come from DOS, and `unzip` converts its name from that code page.
     let file = file.unix_permissions(0o100_644).last_modified(UtcDateTime::from_unix(time.timestamp()));
     let (mut entry, config) = file.start().map_err(io::Error::other)?;
-    let mut writer = config.wrap(DeflateEncoder::new(&mut entry, Compression::fast()));
+    let mut writer = config.wrap(compressor);
     io::copy(&mut content, &mut writer)?;
-    let (encoder, descriptor) = writer.finish().map_err(io::Error::other)?;
-    encoder.finish()?;
+    let (compressor, descriptor) = writer.finish().map_err(io::Error::other)?;
+    entry.write_all(&compressor.reset(Vec::new())?)?;
     entry.finish(descriptor).map_err(io::Error::other)?;
     Ok(())
 }
