@@ -171,6 +171,33 @@ async fn the_palette_finds_all_of_the_tenants_places_and_no_others() {
 }
 
 #[actix::test]
+async fn a_download_has_the_language_and_scores_and_names_on_every_page() {
+    let (scene, _) = with_three_parked().await;
+    let scored = r#"
+        insert into submissions (
+            id, tenant, idempotency_key, user_id, problem_id, course_id, lane, score, max_score, group_scores
+        )
+        select lpad(n::text, 32, '0')::uuid, 'judge', 'more' || n, 'u2', 'p', 'scored', 'default', 12.50, 100,
+               '[{"name": "easy", "score": 12.5, "max_score": 30}, {"name": "hard", "score": 0, "max_score": 70}]'
+        from generate_series(1, 1001) n;
+        insert into judge_requests (submission_id, generation, body)
+        select id, 1, '{"judge":{"user":{"environment":{"language":"Python3"}}}}'
+        from submissions where course_id = 'scored'"#;
+    rows(&scene.database.client, scored).await;
+    let columns = ["user_name", "language", "score", "max_score", "groups"];
+    // The first download comes before the search index has the languages.
+    for _ in 0..2 {
+        let records = download(&scene, OPERATOR, "submissions?course_id=scored&format=csv").await;
+        let places = columns.map(|column| records[0].iter().position(|name| name == column).unwrap());
+        assert_eq!(records.len(), 1002);
+        for record in &records[1..] {
+            assert_eq!(places.map(|at| &record[at]), ["'=1+\"1\"", "python", "12.5", "100", "easy: 12.5; hard: 0"]);
+        }
+        while judge_relay_store::reports::search::index::step(&scene.pool).await.unwrap() {}
+    }
+}
+
+#[actix::test]
 async fn a_download_has_every_matching_row_and_no_formula() {
     let (scene, _) = with_three_parked().await;
     let more = "insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane)

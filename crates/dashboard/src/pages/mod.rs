@@ -46,6 +46,7 @@ mod webhooks;
 
 pub(super) use errors::{problem, refusal};
 use judge_relay_api::error::ApiError;
+use judge_relay_store::reports::names::Names;
 use maud::html;
 pub(super) use overview::urgent_notices;
 use percent_encoding::percent_decode_str;
@@ -100,11 +101,11 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
 }
 
 /// One page of the list at this path, for its download.
-pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
+pub(super) async fn sheet(context: &PageContext, names: &mut Names) -> Result<Sheet, ApiError> {
     let segments = decoded_segments(&context.page);
     let parts: Vec<&str> = segments.iter().map(String::as_str).collect();
     match parts[..] {
-        ["submissions"] => submissions::sheet(context).await,
+        ["submissions"] => submissions::sheet(context, names).await,
         ["dead-letters"] => dead_letters::sheet(context).await,
         ["rejudges", id] => differences::sheet(context, id).await,
         ["audit"] => audit::sheet(context).await,

@@ -22,33 +22,48 @@ named_enum! {
     }
 }
 
-/// The result of [`look_up`].
+/// The ids that have been looked up, each with its name if it has one.
 #[derive(Clone, Debug, Default)]
-pub struct Names(HashMap<(NameKind, String), String>);
+pub struct Names(BTreeMap<NameKind, HashMap<String, Option<String>>>);
 
 impl Names {
     /// The name of this id, if it has one.
     pub fn get(&self, kind: NameKind, id: &str) -> Option<&str> {
-        self.0.get(&(kind, id.to_owned())).map(String::as_str)
+        self.0.get(&kind)?.get(id)?.as_deref()
+    }
+
+    /// Looks up the current names of those ids that it hasn't seen yet.
+    pub async fn add(
+        &mut self,
+        pool: &Pool,
+        tenant: &str,
+        ids: impl IntoIterator<Item = (NameKind, &str)>,
+    ) -> StoreResult<()> {
+        let is_new = |(kind, id): &(NameKind, &str)| self.0.get(kind).is_none_or(|known| !known.contains_key(*id));
+        let asked: BTreeSet<(NameKind, &str)> = ids.into_iter().filter(is_new).collect();
+        let (kinds, ids): (Vec<&str>, Vec<&str>) = asked.iter().map(|(kind, id)| (kind.as_str(), *id)).unzip();
+        let look_up = sql!(
+            "select (select name from display_names n
+                 where n.tenant = {tenant} and n.kind = asked.kind and n.id = asked.id)
+             from unnest({kinds}::text[], {ids}::text[]) with ordinality as asked (kind, id, place)
+             order by place",
+            tenant,
+            kinds,
+            ids
+        );
+        let found: Vec<Option<String>> = look_up.load(&mut pool.get().await?).await?;
+        for ((kind, id), name) in asked.into_iter().zip(found) {
+            self.0.entry(kind).or_default().insert(id.to_owned(), name);
+        }
+        Ok(())
     }
 }
 
 /// The current names of these ids.
 pub async fn look_up(pool: &Pool, tenant: &str, ids: impl IntoIterator<Item = (NameKind, &str)>) -> StoreResult<Names> {
-    let asked: BTreeSet<(NameKind, &str)> = ids.into_iter().collect();
-    let (kinds, ids): (Vec<&str>, Vec<&str>) = asked.iter().map(|(kind, id)| (kind.as_str(), *id)).unzip();
-    let look_up = sql!(
-        "select (select name from display_names n
-             where n.tenant = {tenant} and n.kind = asked.kind and n.id = asked.id)
-         from unnest({kinds}::text[], {ids}::text[]) with ordinality as asked (kind, id, place)
-         order by place",
-        tenant,
-        kinds,
-        ids
-    );
-    let found: Vec<Option<String>> = look_up.load(&mut pool.get().await?).await?;
-    let named = asked.into_iter().zip(found).filter_map(|((kind, id), name)| Some(((kind, id.to_owned()), name?)));
-    Ok(Names(named.collect()))
+    let mut names = Names::default();
+    names.add(pool, tenant, ids).await?;
+    Ok(names)
 }
 
 row! {

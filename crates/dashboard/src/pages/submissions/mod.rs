@@ -3,6 +3,7 @@
 mod actions;
 pub(super) mod filters;
 pub(super) mod program_form;
+mod sheet;
 
 use std::collections::HashMap;
 
@@ -18,9 +19,10 @@ use judge_relay_store::reports::search::Search;
 use maud::{Markup, html};
 use uuid::{Builder, Uuid};
 
+pub(super) use self::sheet::sheet;
 use super::submission_parts::{case_strip, external_link, name_link};
 use crate::context::PageContext;
-use crate::csv::{self, Sheet, maybe};
+use crate::csv;
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::pages::scores;
@@ -82,50 +84,6 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         }
     };
     Ok(Page::still(title, body))
-}
-
-/// One page of the download.
-pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
-    const INDEXING: &str =
-        "the search index is catching up, so the search would miss submissions; try again, or use other conditions";
-    let api = &context.api;
-    let list = requested(context, &api.lane_names().await?)?;
-    let search = api.store(Search::start(&api.pool, &context.caller.tenant, &list.terms, patience(api))).await?;
-    // A file cannot say that it is incomplete.
-    if search.is_indexing {
-        return Err(ApiError::NotNow(INDEXING.into()));
-    }
-    let page = api.store(search.page(&list.selection, list.before, list.limit, patience(api))).await?;
-    let columns = "id external_id user_id user_name problem_id problem_name contest_id contest_name course_id language lane state \
-                   verdict time_max_ms memory_max_bytes created_at judged_at excluded_at score max_score groups";
-    let cells = |row: SubmissionRow| {
-        let groups = row.group_scores.iter().flatten().map(|group| format!("{}: {}", group.name, group.score));
-        vec![
-            row.id.to_string(),
-            maybe(row.external_id),
-            row.user_id,
-            maybe(row.user_name),
-            row.problem_id,
-            maybe(row.problem_name),
-            maybe(row.contest_id),
-            maybe(row.contest_name),
-            maybe(row.course_id),
-            maybe(row.language),
-            row.lane,
-            row.state.to_string(),
-            maybe(row.verdict),
-            maybe(row.time_max_ms),
-            maybe(row.memory_max_bytes),
-            csv::time(context, row.created_at),
-            csv::time(context, row.judged_at),
-            csv::time(context, row.excluded_at),
-            maybe(row.score),
-            maybe(row.max_score),
-            groups.collect::<Vec<_>>().join("; "),
-        ]
-    };
-    let (next, rows) = (page.next.map(cursor_of), page.rows.into_iter().map(cells).collect());
-    Ok(Sheet { name: "submissions", columns: columns.split(' ').collect(), rows, next })
 }
 
 /// The place where the script says "12 new".

@@ -25,7 +25,7 @@ pub use self::words::words_of;
 pub(crate) use self::words::{submission_has_words, words_for_list};
 use crate::db::sql::{sql, sql_file};
 use crate::reports::selection::windows::{self, Range};
-use crate::reports::selection::{self, Found, Page, Selection};
+use crate::reports::selection::{self, Found, ListedRow, Page, Selection};
 use crate::{Pool, StoreResult};
 
 /// A term with more matches is frequent. A count stops once it exceeds this.
@@ -135,11 +135,22 @@ impl<'a> Search<'a> {
         limit: i64,
         patience: Duration,
     ) -> StoreResult<Page> {
+        self.page_of(selection, before, limit, patience).await
+    }
+
+    /// Like [`Self::page`], for any kind of row.
+    pub async fn page_of<Row: ListedRow>(
+        &self,
+        selection: &Selection,
+        before: Option<Uuid>,
+        limit: i64,
+        patience: Duration,
+    ) -> StoreResult<Page<Row>> {
         let (started, mut size, mut wanted) = (Instant::now(), FIRST_WINDOW, limit);
         let mut page = Page { rows: Vec::new(), next: before };
         loop {
             let (window, end) = self.window(selection, windows::range(selection, None, page.next), size).await?;
-            let part = selection::page(self.pool, self.tenant, &window, page.next, wanted).await?;
+            let part: Page<Row> = selection::page_of(self.pool, self.tenant, &window, page.next, wanted).await?;
             wanted -= i64::try_from(part.rows.len()).unwrap_or(wanted);
             page.rows.extend(part.rows);
             (page.next, size) = (part.next.or(end), MATCHES_MAX);

@@ -13,6 +13,7 @@
 //!   it in `crates/store/src/operator/rejudge_batches/arrivals.rs`.
 //! * Add it to `filtered_addresses` in `tests/it/db/growth`, which tries it on a large history.
 
+mod export;
 mod matching;
 pub mod narrowing;
 mod pages;
@@ -23,9 +24,11 @@ pub(crate) mod windows;
 
 use chrono::{DateTime, TimeDelta, Utc};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
+pub use export::ExportedRow;
 use judge_relay_protocol::submission::State;
 pub use matching::is_kept;
-pub use pages::{Page, page};
+pub(crate) use pages::page_of;
+pub use pages::{ListedRow, Page, page};
 pub use preview::{Accepted, COUNTED_MAX, Count, Group, Preview, count, preview, preview_of, rows_of};
 pub use search::{Found, ids_beginning_with, look_up, short_id, typed_id};
 use serde::{Deserialize, Serialize};

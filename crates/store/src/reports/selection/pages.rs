@@ -3,6 +3,7 @@
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
+use super::windows::Range;
 use super::{Scan, Selection};
 use crate::db::sql::{decoded, sql_file};
 use crate::reports::journey::SubmissionRow;
@@ -11,11 +12,43 @@ use crate::{Pool, StoreResult};
 /// The maximum number of open submissions that are looked up by id. If there are more, a plain scan finds them quickly.
 const OPEN_MAX: i64 = 20_000;
 
+/// What a list has for each submission.
+pub trait ListedRow: Sized {
+    fn id(&self) -> Uuid;
+
+    /// Up to `limit` matches within a range of ids, the newest first.
+    fn load(
+        connection: &mut AsyncPgConnection,
+        tenant: &str,
+        selection: &Selection,
+        range: Range,
+        limit: i64,
+    ) -> impl Future<Output = StoreResult<Vec<Self>>>;
+}
+
+impl ListedRow for SubmissionRow {
+    fn id(&self) -> Uuid {
+        self.id
+    }
+
+    async fn load(
+        connection: &mut AsyncPgConnection,
+        tenant: &str,
+        selection: &Selection,
+        range: Range,
+        limit: i64,
+    ) -> StoreResult<Vec<SubmissionRow>> {
+        let matching = selection.matching(tenant, range, Scan::Newest);
+        let texts: Vec<String> = sql_file!("list.sql", matching, tenant, limit).load(connection).await?;
+        texts.iter().map(|text| decoded(text)).collect()
+    }
+}
+
 /// Part of a list.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Page {
+pub struct Page<Row = SubmissionRow> {
     /// The submissions, the newest first.
-    pub rows: Vec<SubmissionRow>,
+    pub rows: Vec<Row>,
     /// The value of `before` for the next page; `None` on the last page. A page can be short or empty and still have a
     /// successor, because the scan stops after at most [`SCANNED_MAX`](super::SCANNED_MAX) rows.
     pub next: Option<Uuid>,
@@ -29,18 +62,26 @@ pub async fn page(
     before: Option<Uuid>,
     limit: i64,
 ) -> StoreResult<Page> {
+    page_of(pool, tenant, selection, before, limit).await
+}
+
+/// Like [`page`], for any kind of row.
+pub(crate) async fn page_of<Row: ListedRow>(
+    pool: &Pool,
+    tenant: &str,
+    selection: &Selection,
+    before: Option<Uuid>,
+    limit: i64,
+) -> StoreResult<Page<Row>> {
     let mut connection = pool.get().await?;
     let selection = with_open_ids(&mut connection, selection).await?;
     let (first, last) = selection.id_range();
     let range = (first, before.map_or(last, |before| before.min(last)));
-    let matching = selection.matching(tenant, range, Scan::Newest);
-    let statement = sql_file!("list.sql", matching, tenant, limit = limit.saturating_add(1));
-    let texts: Vec<String> = statement.load(&mut connection).await?;
-    let mut rows: Vec<SubmissionRow> = texts.iter().map(|text| decoded(text)).collect::<StoreResult<_>>()?;
+    let mut rows = Row::load(&mut connection, tenant, &selection, range, limit.saturating_add(1)).await?;
     let length = usize::try_from(limit).unwrap_or(usize::MAX);
     let next = if rows.len() > length {
         rows.truncate(length);
-        rows.last().map(|row| row.id)
+        rows.last().map(Row::id)
     } else {
         scan_end(&mut connection, tenant, &selection, range).await?
     };
