@@ -14,7 +14,7 @@ use futures_util::future::select_ok;
 use judge_relay_base::dns::Dns;
 use judge_relay_base::tls::StoreTls;
 use redis::aio::MultiplexedConnection;
-use redis::{ConnectionAddr, ConnectionInfo, RedisResult};
+use redis::{ConnectionAddr, ConnectionInfo, ErrorKind, RedisError, RedisResult};
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
@@ -47,13 +47,26 @@ pub(super) async fn connect(
     addresses: &[SocketAddr],
     tls: &StoreTls,
 ) -> RedisResult<(MultiplexedConnection, Driver)> {
-    match server.addr() {
+    let connected = match server.addr() {
         ConnectionAddr::TcpTls { host, .. } => {
             let connecting = connect_with_tls(server, host, addresses, tls);
             tokio::time::timeout(LOGIN_LIMIT, connecting).await.map_err(io::Error::from)?
         }
-        ConnectionAddr::Tcp(..) => Ok((connect_to_any(server, addresses).await?, Driver::new())),
-        _ => Ok((RedisConnectionManager::new(server.clone())?.connect().await?, Driver::new())),
+        ConnectionAddr::Tcp(..) => connect_to_any(server, addresses).await.map(without_driver),
+        _ => RedisConnectionManager::new(server.clone())?.connect().await.map(without_driver),
+    };
+    connected.map_err(without_password)
+}
+
+fn without_driver(connection: MultiplexedConnection) -> (MultiplexedConnection, Driver) {
+    (connection, Driver::new())
+}
+
+/// Drops the server's reply to a refused login. A server on which `AUTH` is disabled repeats the password in it.
+fn without_password(error: RedisError) -> RedisError {
+    match error.kind() {
+        ErrorKind::AuthenticationFailed => (ErrorKind::AuthenticationFailed, "Password authentication failed").into(),
+        _ => error,
     }
 }
 
@@ -129,5 +142,15 @@ mod tests {
         connect_past_silence("+OK\r\n").await.unwrap();
         let refusal = connect_past_silence("-WRONGPASS invalid password\r\n").await.unwrap_err();
         assert_eq!(refusal.kind(), ErrorKind::AuthenticationFailed, "{refusal}");
+    }
+
+    #[tokio::test]
+    async fn a_refusal_that_repeats_the_password_is_not_shown() {
+        let reply = "-ERR unknown command 'AUTH', with args beginning with: 'hunter2'\r\n";
+        let refusal = connect_past_silence(reply).await.unwrap_err();
+        assert!(refusal.to_string().contains("hunter2"), "{refusal}");
+        let shown = without_password(refusal);
+        assert_eq!(shown.kind(), ErrorKind::AuthenticationFailed);
+        assert!(!format!("{shown} {shown:?}").contains("hunter2"), "{shown:?}");
     }
 }
