@@ -117,6 +117,23 @@ async fn a_submission_that_commits_after_the_selection_is_reported() {
 }
 
 #[actix::test]
+async fn an_old_submission_that_is_judged_after_the_selection_is_reported() {
+    let relay = &TestApp::builder().by_hand().await;
+    upload(relay, 1);
+    let waiting = submit(relay, "waiting").await;
+    relay.run_until_settled().await;
+    upload(relay, 2);
+    relay.database.execute("update submissions set created_at = now() - interval '3 days'").await;
+    let batch = rejudge(relay, "batch --problem p --verdict compile_error", &Value::Null);
+    assert_eq!(run_until(relay, batch, "done").await.missed.unwrap().count, 0);
+
+    let judged_late = "update submissions
+        set verdict = 'compile_error', counted_verdict = 'compile_error', judged_at = clock_timestamp()";
+    relay.database.execute(judged_late).await;
+    assert_eq!(read(relay, batch).await.missed.unwrap().examples, [waiting.0]);
+}
+
+#[actix::test]
 async fn a_patch_is_refused_with_the_advice_to_upload() {
     let relay = &TestApp::builder().by_hand().await;
     upload(relay, 1);

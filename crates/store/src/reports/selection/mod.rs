@@ -208,7 +208,7 @@ pub(crate) async fn add_batch_items(
 }
 
 /// The matches that a batch hasn't selected although their version was outdated at its creation, newest first. It scans
-/// only the newest submissions of the day before the batch, and returns at most one more than [`COUNTED_MAX`].
+/// only the newest submissions, and returns at most one more than [`COUNTED_MAX`].
 pub(crate) async fn missed_by_batch(
     pool: &Pool,
     tenant: &str,
@@ -219,8 +219,11 @@ pub(crate) async fn missed_by_batch(
     // The statement's own test of the version implies this filter, and runs for far fewer rows.
     let outdated = selection.outdated.filter(|is_outdated| !is_outdated);
     let to = Some(selection.to.map_or(created_at, |to| to.min(created_at)));
-    // An older submission could only be missed if its transaction had stayed open for a whole day.
-    let from = selection.from.max(Some(created_at - TimeDelta::days(1)));
+    // A filter on the outcome also misses old submissions that were still waiting. Any other misses only those whose
+    // transaction was open, and none stays open for a day.
+    let waits_for_outcome =
+        selection.verdict.is_some() || selection.state.is_some() || selection.stuck_seconds.is_some();
+    let from = selection.from.max((!waits_for_outcome).then(|| created_at - TimeDelta::days(1)));
     let selection = Selection { outdated, from, to, ..selection.clone() };
     let matching = selection.matching(tenant, selection.id_range(), Scan::Newest);
     let statement = sql_file!("missed_by_batch.sql", matching, batch, created_at, limit = COUNTED_MAX + 1);
