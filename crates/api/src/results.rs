@@ -107,30 +107,28 @@ pub async fn for_sorting(
     after: Option<String>,
 ) -> Result<Arc<ResultTable>, ApiError> {
     let key = TableKey { tenant: caller.tenant.clone(), filter: conditions.filter(), after: after.unwrap_or_default() };
-    let actions = async || api.store(result_table::latest_actions(&api.pool, &key.tenant, &key.filter)).await;
-    let read = async {
-        let actions = in_turn(api, &key.filter, actions()).await?;
-        let table = sortable_pages(api, caller, &key.filter, &key.after).await?;
-        Ok(Snapshot { actions, table: Arc::new(table) })
-    };
-    api.shared_tables.get(&key, actions(), Box::pin(read)).await
+    api.shared_tables.get(&key, latest_actions(api, &key), Box::pin(sortable_pages(api, caller, &key))).await
+}
+
+async fn latest_actions(api: &Api, key: &TableKey) -> Result<String, ApiError> {
+    api.store(result_table::latest_actions(&api.pool, &key.tenant, &key.filter)).await
 }
 
 /// As many users as a reader may sort at once. A table without a scope is costlier, and gets fewer.
-async fn sortable_pages(
-    api: &Api,
-    caller: &Caller,
-    filter: &ResultFilter,
-    after: &str,
-) -> Result<ResultTable, ApiError> {
+async fn sortable_pages(api: &Api, caller: &Caller, key: &TableKey) -> Result<Snapshot, ApiError> {
+    let TableKey { filter, after, .. } = key;
+    let first_turn = async {
+        let actions = latest_actions(api, key).await?;
+        Ok((actions, results::page(api.session(caller), filter, after, PAGE_MAX).await?))
+    };
+    let (actions, mut table) = in_turn(api, filter, first_turn).await?;
     let has_scope = filter.contest_id.is_some() || filter.course_id.is_some() || filter.problem_id.is_some();
-    let mut table = page_in_turn(api, caller, filter, after.to_owned(), PAGE_MAX).await?;
     let pages_max = if has_scope { SORTED_PAGES_MAX } else { 1 };
     for _ in 1..pages_max {
         let Some(after) = table.next.take() else { break };
         table.append(page_in_turn(api, caller, filter, after, PAGE_MAX).await?);
     }
-    Ok(table)
+    Ok(Snapshot { actions, table: Arc::new(table) })
 }
 
 /// The page that a query names.
