@@ -41,6 +41,9 @@ impl Names {
     ) -> StoreResult<()> {
         let is_new = |(kind, id): &(NameKind, &str)| self.0.get(kind).is_none_or(|known| !known.contains_key(*id));
         let asked: BTreeSet<(NameKind, &str)> = ids.into_iter().filter(is_new).collect();
+        if asked.is_empty() {
+            return Ok(());
+        }
         let (kinds, ids): (Vec<&str>, Vec<&str>) = asked.iter().map(|(kind, id)| (kind.as_str(), *id)).unzip();
         let look_up = sql!(
             "select (select name from display_names n
