@@ -1,5 +1,7 @@
 //! Reads what verifications and other submissions have shown about the problem's current version.
 
+use std::collections::BTreeMap;
+
 use judge_relay_grading::grades::evidence::{Evidence, Solution};
 use judge_relay_grading::projects::driver_errors::DriverFiles;
 use judge_relay_grading::projects::graded::CaseResult;
@@ -36,14 +38,19 @@ pub(super) async fn read(
         models.push(judged(session, definition, trial, is_too_slow.then_some(real_limit_ms)).await?);
     }
     models.extend(verified.missing.into_iter().filter(|one| one.expected == Label::Accepted).map(unjudged));
-    let accepted =
-        again(async || standings::passed_languages(pool, tenant, &version.problem_id, version.id).await).await?;
+    let with_driver = |language: &str| Some((language.to_owned(), driver_of(definition, language)?.to_owned()));
+    let drivers: BTreeMap<String, String> = languages().into_iter().filter_map(with_driver).collect();
+    // The accepted languages only serve to prove a driver, and finding them scans the problem's history.
+    let accepted = if drivers.is_empty() {
+        Vec::new()
+    } else {
+        again(async || standings::passed_languages(pool, tenant, &version.problem_id, version.id).await).await?
+    };
     let filter = key.result_filter();
     let students = again(async || standings::count_students(pool, tenant, &filter, version.id).await).await?;
-    let with_driver = |language: &str| Some((language.to_owned(), driver_of(definition, language)?.to_owned()));
     Ok(Evidence {
         case_names: definition.cases.clone(),
-        drivers: languages().into_iter().filter_map(with_driver).collect(),
+        drivers,
         accepted_languages: accepted.iter().map(|language| canonical_language(language)).collect(),
         students: usize::try_from(students.judged).unwrap_or_default(),
         accepted_students: usize::try_from(students.accepted).unwrap_or_default(),

@@ -16,7 +16,7 @@ pub struct Evidence {
     pub case_names: Vec<String>,
     /// For each language in which the problem includes sources, the language of that driver. PyPy can use Python's.
     pub drivers: BTreeMap<String, String>,
-    /// The languages in which this version has accepted a submission.
+    /// The languages in which this version has accepted a submission. Only needed if there are drivers.
     pub accepted_languages: BTreeSet<String>,
     /// The number of the course's students whom this version has judged, and the number that it has accepted.
     pub students: usize,

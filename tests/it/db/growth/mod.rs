@@ -34,6 +34,8 @@ const MAY_GROW: &[&str] = &[
     "/results?course_id=busy",
     // A zip of sources begins with such a table. This is the uploaded problem, which has most of the history.
     "/sources.zip?problem_id=00000000-0000-0000-0000-000000000000",
+    // A grading counts the accepted students of its scope. This one has no course, so that's the whole problem.
+    "/gradings/report",
     // These scans stop at `SCANNED_MAX` rows, which the larger history only just reaches. A verdict has no index, and
     // a course has no stored totals.
     "?verdict=compile_error",
