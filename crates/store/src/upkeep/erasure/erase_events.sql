@@ -15,7 +15,8 @@ with logged as (
         cross join lateral (
             {logged_under_wanted_id}
         ) event
-        where event.tenant = {tenant} and event.aggregateid = any({ids}::uuid[]::text[])
+        -- Without the subquery, the ids would be converted again for each event.
+        where event.tenant = {tenant} and event.aggregateid in (select unnest({ids}::uuid[])::text)
     ))
 ),
 
