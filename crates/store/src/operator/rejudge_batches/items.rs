@@ -13,6 +13,7 @@ use uuid::Uuid;
 use super::differences::DifferenceFilter;
 use crate::db::sql::{Sql, decoded, json_row, sql, sql_file};
 use crate::reports::search::languages::has_language;
+use crate::reports::selection::page_names;
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// The state filter that matches every item.
@@ -119,6 +120,7 @@ pub(super) async fn rows<Row: DeserializeOwned>(
         has_language = has_language(tenant, conditions.language.as_deref()),
         is_next = is_next(tenant, conditions),
         is_unstable = is_unstable(),
+        page_names = page_names(tenant),
         state,
         applicable = sql_file!("applicable.sql")
     );

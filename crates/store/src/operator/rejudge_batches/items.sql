@@ -46,10 +46,9 @@ with recursive scanned (id, is_match, matches) as (
         offset 0
     ) checked
     where previous.matches < {limit}
-)
+),
 
-select row_to_json(d)::text
-from (
+page as materialized (
     select
         i.submission_id, i.verdict_before as before, i.verdict_after as after, i.shadow_id, i.message, i.updated_at,
         case
@@ -65,15 +64,27 @@ from (
         array_remove(i.earlier_verdicts || i.verdict_after, null) as runs,
         i.score_before, i.score_after, array_remove(i.earlier_scores || i.score_after, null) as run_scores,
         {is_unstable} as unstable,
-        s.external_id, s.user_id, s.problem_id, submission_language(s.tenant, s.id) as language,
-        (select name from display_names n where (n.tenant, n.kind, n.id) = ({tenant}, 'user', s.user_id)) as user_name,
-        (
-            select name from display_names n where (n.tenant, n.kind, n.id) = ({tenant}, 'problem', s.problem_id)
-        ) as problem_name
+        s.external_id, s.user_id, s.problem_id,
+        (select language from submission_search where tenant = {tenant} and submission_id = s.id) as spelling
     from scanned
     cross join lateral (select * from rejudge_items where batch_id = {batch} and submission_id = scanned.id offset 0) i
     -- Retention may have deleted the submission.
     left join lateral (select * from submissions where id = i.submission_id offset 0) s on true
     where scanned.is_match
-    order by i.submission_id
+),
+
+{page_names}
+
+select row_to_json(d)::text
+from (
+    select
+        page.*,
+        -- The search index may have a backlog.
+        coalesce(
+            (select by_spelling from languages) ->> spelling, submission_language({tenant}, submission_id)
+        ) as language,
+        (select name from display_names n where (n.tenant, n.kind, n.id) = ({tenant}, 'user', user_id)) as user_name,
+        (select by_id from problems) ->> problem_id as problem_name
+    from page
+    order by submission_id
 ) d

@@ -16,17 +16,7 @@ with page as materialized (
     limit {limit}
 ),
 
-languages as (
-    select jsonb_object_agg(spelling, language_of(spelling)) as by_spelling
-    from (select distinct spelling from page where spelling is not null) used
-),
-
-problems as (
-    select jsonb_object_agg(problem_id, (
-        select name from display_names n where (n.tenant, n.kind, n.id) = ({tenant}, 'problem', problem_id)
-    )) as by_id
-    from (select distinct problem_id from page) used
-),
+{page_names},
 
 contests as (
     select jsonb_object_agg(contest_id, (

@@ -5,7 +5,7 @@ use uuid::Uuid;
 
 use super::windows::Range;
 use super::{Scan, Selection};
-use crate::db::sql::{decoded, sql_file};
+use crate::db::sql::{Sql, decoded, sql_file};
 use crate::reports::journey::SubmissionRow;
 use crate::{Pool, StoreResult};
 
@@ -39,9 +39,15 @@ impl ListedRow for SubmissionRow {
         limit: i64,
     ) -> StoreResult<Vec<SubmissionRow>> {
         let matching = selection.matching(tenant, range, Scan::Newest);
-        let texts: Vec<String> = sql_file!("list.sql", matching, tenant, limit).load(connection).await?;
+        let texts: Vec<String> =
+            sql_file!("list.sql", matching, tenant, limit, page_names = page_names(tenant)).load(connection).await?;
         texts.iter().map(|text| decoded(text)).collect()
     }
+}
+
+/// The `with` queries `languages` and `problems`, for a statement whose rows are in `page`.
+pub(crate) fn page_names(tenant: &str) -> Sql<'_> {
+    sql_file!("page_names.sql", tenant)
 }
 
 /// Part of a list.
