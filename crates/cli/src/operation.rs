@@ -74,6 +74,11 @@ impl CommandOutput {
 }
 
 impl Operation {
+    /// The output for a list of any length. It contains only the form that will be printed.
+    pub(super) fn long_list(&self, items: &impl Serialize, text: impl FnOnce() -> String) -> CommandOutput {
+        if self.json { CommandOutput::of(items, String::new(), true) } else { CommandOutput::of(&(), text(), true) }
+    }
+
     /// Like `run_for_any_tenant`, but refuses a tenant that is neither known nor the configured one.
     pub(super) fn run(&self, work: impl AsyncFnOnce(&Pool) -> StoreResult<CommandOutput>) -> ExitCode {
         self.run_for_any_tenant(async |pool| match self.unknown_tenant(pool).await? {

@@ -256,6 +256,7 @@ struct DifferenceConditions {
 
 /// Runs the subcommand.
 pub(super) fn rejudge(arguments: &Arguments) -> ExitCode {
+    let listed = |items: Vec<Item>| arguments.operation.long_list(&items, || item_table(&items));
     arguments.operation.operate(async |session| match &arguments.verb {
         Verb::Submission { id, how, idempotency_key, wait } => {
             one(session, id, how, idempotency_key.as_deref(), *wait).await
@@ -269,8 +270,10 @@ pub(super) fn rejudge(arguments: &Arguments) -> ExitCode {
         Verb::Pause { id } => batches::control(session, *id, Control::Pause).await.map(show),
         Verb::Resume { id, report } => report.on(session, batches::control(session, *id, Control::Resume).await?).await,
         Verb::Cancel { id } => batches::control(session, *id, Control::Cancel).await.map(show),
-        Verb::Diff { id, filter } => list_items(session, *id, None, filter.clone()).await,
-        Verb::Items { id, state, filter } => list_items(session, *id, Some(state.clone()), filter.clone()).await,
+        Verb::Diff { id, filter } => list_items(session, *id, None, filter.clone()).await.map(listed),
+        Verb::Items { id, state, filter } => {
+            list_items(session, *id, Some(state.clone()), filter.clone()).await.map(listed)
+        }
         Verb::CancelItems { id, submissions } => {
             let ids = resolve_all(session, submissions).await?;
             batches::cancel_items(session, *id, CancelItems { ids }.into()).await.map(show)
@@ -379,7 +382,7 @@ async fn list_items(
     id: Uuid,
     state: Option<String>,
     conditions: DifferenceConditions,
-) -> Outcome<CommandOutput> {
+) -> Outcome<Vec<Item>> {
     const PAGE: i64 = 1_000;
     let DifferenceConditions { change, old_verdict, new_verdict, user_id, problem_id, language } = conditions;
     let filter = ItemFilter {
@@ -393,9 +396,12 @@ async fn list_items(
         let is_last = page.len() < usize::try_from(PAGE).unwrap_or(usize::MAX);
         found.extend(page);
         if is_last {
-            break;
+            return Ok(found);
         }
     }
+}
+
+fn item_table(items: &[Item]) -> String {
     let row = |row: &Item| {
         vec![
             row.submission_id.to_string(),
@@ -415,8 +421,7 @@ async fn list_items(
         ]
     };
     let head = ["submission", "before", "after", "is", "external id", "user", "problem", "language", "unstable runs"];
-    let text = table(&head, &found.iter().map(row).collect::<Vec<_>>());
-    Ok(CommandOutput::of(&found, text, true))
+    table(&head, &items.iter().map(row).collect::<Vec<_>>())
 }
 
 fn show(row: BatchRow) -> CommandOutput {
