@@ -107,7 +107,11 @@ pub fn within(limit: usize, head: &[&str], rows: &[Vec<String>]) -> String {
 
 /// The width that these texts need. Even an empty column is one character wide.
 fn widest<'a>(texts: impl Iterator<Item = &'a str>) -> usize {
-    texts.map(UnicodeWidthStr::width).fold(1, usize::max)
+    texts.map(width_of).fold(1, usize::max)
+}
+
+fn width_of(text: &str) -> usize {
+    if crate::visible::is_plain(text) { text.len() } else { text.width() }
 }
 
 fn have_room(widths: &[usize], limit: usize) -> bool {
@@ -135,7 +139,9 @@ fn paragraph(limit: usize, head: &[String], row: &[String]) -> String {
         let field = if heading.is_empty() { value.clone() } else { format!("{heading}: {value}") };
         let indent = if lines.is_empty() { "" } else { GAP };
         match lines.last_mut() {
-            Some(line) if line.width() + GAP.len() + field.width() <= limit => line.extend([GAP, &field]),
+            Some(line) if width_of(line) + GAP.len() + width_of(&field) <= limit => line.extend([GAP, &field]),
+            // No text is wider than its bytes. `textwrap` skips its work for short texts only if they aren't indented.
+            _ if indent.len() + field.len() <= limit => lines.push([indent, field.trim_end_matches(' ')].concat()),
             _ => {
                 let options = wrapping(limit).initial_indent(indent).subsequent_indent("    ");
                 lines.extend(textwrap::wrap(&field, options).into_iter().map(String::from));

@@ -5,6 +5,9 @@ use icu_properties::props::{BidiControl, DefaultIgnorableCodePoint};
 
 /// The text on one line, with escapes such as `\n` and `\u{1b}`.
 pub fn line(text: &str) -> String {
+    if is_plain(text) {
+        return text.to_owned();
+    }
     let mut shown = String::with_capacity(text.len());
     for character in text.chars() {
         let is_separator = matches!(character, '\u{2028}' | '\u{2029}');
@@ -17,7 +20,12 @@ pub fn line(text: &str) -> String {
     shown
 }
 
-/// The same for text whose line feeds are our own. It keeps tabs, because quoted source code is indented with them.
+/// Whether the text is all printable ASCII, so that each byte is shown as it is, in one column.
+pub(crate) fn is_plain(text: &str) -> bool {
+    text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
+}
+
+/// Like [`line()`], for text whose line feeds are our own. It keeps tabs, which indent quoted source code.
 pub fn lines(text: &str) -> String {
     let with_tabs = |text: &str| text.split('\t').map(line).collect::<Vec<_>>().join("\t");
     text.split('\n').map(with_tabs).collect::<Vec<_>>().join("\n")

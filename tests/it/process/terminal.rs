@@ -114,6 +114,14 @@ fn only_a_list_of_names_and_values_splits_a_long_word() {
     assert_eq!(within(80, &["a", "b", "c"], &[row]), format!("a: {long}\n  b: 1  c: 2"));
 }
 
+#[test]
+fn a_field_of_a_paragraph_is_wrapped_only_if_it_does_not_fit() {
+    let paragraph = |value: String| within(80, &["a", "b", "c"], &[vec!["1".to_owned(), value, "22 ".to_owned()]]);
+    let word = "x".repeat(73);
+    assert_eq!(paragraph(format!("{word} y")), format!("a: 1\n  b: {word} y\n  c: 22"));
+    assert_eq!(paragraph(format!("{word} yz")), format!("a: 1\n  b: {word}\n    yz  c: 22 "));
+}
+
 #[tokio::test]
 async fn a_wait_first_names_what_it_waits_for() {
     let database = TestDatabase::fresh().await;
