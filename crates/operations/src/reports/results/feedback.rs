@@ -23,13 +23,14 @@ pub async fn read(session: Session<'_>, id: Uuid) -> Outcome<Option<Feedback>> {
         Some(stored) => session.store(journey::report(pool, stored.id)).await?,
         None => None,
     };
-    let judged_with = match &journey.problem {
-        Some(version) => session.store(async { problems::version(&mut *pool.get().await?, version.id).await }).await?,
-        None => None,
-    };
     let problem_id = &journey.submission.problem_id;
     let current = async { problems::numbered(&mut *pool.get().await?, tenant, problem_id, None).await };
     let current = session.store(current).await?;
+    let judged_with = match &journey.problem {
+        Some(version) if current.as_ref().is_some_and(|current| current.id == version.id) => current.clone(),
+        Some(version) => session.store(async { problems::version(&mut *pool.get().await?, version.id).await }).await?,
+        None => None,
+    };
 
     let mut details = Details::of(&report.unwrap_or_default());
     details.name_cases(&journey);
