@@ -8,7 +8,9 @@ use clap::{ArgAction, Args, Subcommand};
 use judge_relay_grading::grades::assignment::Policy;
 use judge_relay_grading::grades::table::Need;
 use judge_relay_grading::output_file::are_separate;
-use judge_relay_grading_operations::stored::{self, Filling, GradingKey, GradingSummary, ReadOptions, StoredGrading};
+use judge_relay_grading_operations::stored::{
+    self, FeedbackFor, Filling, GradingKey, GradingSummary, ReadOptions, StoredGrading,
+};
 use judge_relay_grading_operations::{Limits, table_as_csv};
 use judge_relay_judging::encoding::Encoding;
 use judge_relay_operations::common::fields::parse_id;
@@ -156,7 +158,11 @@ async fn show(session: Session<'_>, arguments: &Show) -> Outcome<CommandOutput> 
     });
     let options = ReadOptions {
         filling,
-        with_feedback: feedback.is_some() || user.is_some(),
+        feedback_for: match (user, feedback) {
+            (Some(user), _) => FeedbackFor::User(user.clone()),
+            (None, Some(_)) => FeedbackFor::Everyone,
+            (None, None) => FeedbackFor::Nobody,
+        },
         confirms: arguments.write_zeros,
         limits: Limits::COMMAND,
     };

@@ -102,7 +102,11 @@ pub(super) struct Writer<'a> {
 
 impl Writer<'_> {
     /// `verdicts` has each user's text from [`read`].
-    pub fn write(&self, graded: &[Graded], mut verdicts: BTreeMap<String, String>) -> Feedback {
+    pub fn write<'a>(
+        &self,
+        graded: impl IntoIterator<Item = &'a Graded>,
+        mut verdicts: BTreeMap<String, String>,
+    ) -> Feedback {
         let mut outcomes: BTreeMap<&String, &HandInOutcome<'_>> = BTreeMap::new();
         for outcome in self.outcomes.iter().filter(|outcome| outcome.gets_feedback()) {
             outcomes.extend(outcome.hand_in.users.iter().map(|user| (user, outcome)));

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use uuid::Uuid;
 
-pub use self::reading::{Filling, ReadOptions, StoredGrading, read};
+pub use self::reading::{FeedbackFor, Filling, ReadOptions, StoredGrading, read};
 use crate::feedback::Cover;
 use crate::store::hand_ins;
 pub use crate::store::hand_ins::{GradingKey, GradingSummary};

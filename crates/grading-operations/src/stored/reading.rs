@@ -39,10 +39,27 @@ const NO_PLATFORM: &str = "this grading isn't from a platform's download, so its
 
 pub struct ReadOptions {
     pub filling: Option<Filling>,
-    pub with_feedback: bool,
+    pub feedback_for: FeedbackFor,
     /// Whether the teacher confirms that the problem is right, although it isn't proven.
     pub confirms: bool,
     pub limits: Limits,
+}
+
+/// Whose feedback to write.
+pub enum FeedbackFor {
+    Nobody,
+    User(String),
+    Everyone,
+}
+
+impl FeedbackFor {
+    fn includes(&self, one: &Graded) -> bool {
+        match self {
+            FeedbackFor::Nobody => false,
+            FeedbackFor::User(user) => *user == one.program.user,
+            FeedbackFor::Everyone => true,
+        }
+    }
 }
 
 /// A gradebook to fill in. The other fields mean what they do in a grading's [`Options`](crate::Options).
@@ -140,7 +157,13 @@ pub async fn read(session: Session<'_>, key: &GradingKey, options: &ReadOptions)
     let problem = [(NameKind::Problem, key.problem_id.as_str())];
     let names = again(async || names::look_up(pool, tenant, problem).await).await?;
     let grades = Vec::from_iter(outcomes.iter().filter_map(|outcome| outcome.grade.as_ref().ok().copied()));
-    let writer = Writer { covers: &class.covers, outcomes, evidence: &evidence, bytes: options.limits.feedback_bytes };
+    // A student's share is the same if the others' feedback isn't written.
+    let bytes = options.limits.feedback_bytes / graded.len().max(1) * verdicts.len();
+    let writer = Writer { covers: &class.covers, outcomes, evidence: &evidence, bytes };
+    let feedback = match options.feedback_for {
+        FeedbackFor::Nobody => Feedback::default(),
+        _ => writer.write(graded.iter().filter(|one| options.feedback_for.includes(one)), verdicts),
+    };
     let problem = GradedProblem {
         problem_id: key.problem_id.clone(),
         name: names.get(NameKind::Problem, &key.problem_id).map(str::to_owned),
@@ -154,7 +177,7 @@ pub async fn read(session: Session<'_>, key: &GradingKey, options: &ReadOptions)
         statistics: Statistics::of(&grades, version.as_ref().and_then(points_of), &graded, &evidence.case_names),
         hand_ins: outcomes.iter().map(Row::of).collect(),
         gradebook: gradebook.as_ref().map(|gradebook| FilledGradebook::of(gradebook, outcomes)),
-        feedback: if options.with_feedback { writer.write(&graded, verdicts) } else { Feedback::default() },
+        feedback,
         doubted_cases: doubted_cases::read(session, &problem, &warnings, &|_| ()).await,
         warnings,
         problem,
@@ -298,7 +321,7 @@ impl Class {
                 verdicts::explain(one, &report, driver);
                 one.failure = Failure::default();
             }
-            if options.with_feedback {
+            if options.feedback_for.includes(one) {
                 texts.insert(one.program.user.clone(), feedback::read(session, one, &problem, bytes_max).await?);
             }
         }

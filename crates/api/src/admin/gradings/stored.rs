@@ -9,7 +9,9 @@ use judge_relay_grading::download::platforms::Platform;
 use judge_relay_grading::grades::assignment::Policy;
 use judge_relay_grading::grades::statistics::Statistics;
 use judge_relay_grading::grades::table::Need;
-use judge_relay_grading_operations::stored::{self, Filling, GradingKey, GradingSummary, ReadOptions, StoredGrading};
+use judge_relay_grading_operations::stored::{
+    self, FeedbackFor, Filling, GradingKey, GradingSummary, ReadOptions, StoredGrading,
+};
 use judge_relay_grading_operations::{DoubtedCase, GradebookFile, GradedProblem, Limits, table_as_csv};
 use judge_relay_judging::encoding::Encoding;
 use judge_relay_operations::problems::upload::on_thread;
@@ -215,7 +217,7 @@ async fn respond(call: &Call<Operate>, key: GradingKey, task: Task) -> Reply {
         Task::Read | Task::Confirm => None,
     };
     let limits = Limits::of_replica(call.api.access.upload_bytes);
-    let options = ReadOptions { filling, with_feedback: true, confirms, limits };
+    let options = ReadOptions { filling, feedback_for: FeedbackFor::Everyone, confirms, limits };
     let api = call.api.clone();
     let caller = call.caller.clone();
     let work = move || {
