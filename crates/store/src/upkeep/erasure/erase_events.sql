@@ -15,8 +15,8 @@ with logged as (
         cross join lateral (
             {logged_under_wanted_id}
         ) event
-        -- Without the subquery, the ids would be converted again for each event.
-        where event.tenant = {tenant} and event.aggregateid in (select unnest({ids}::uuid[])::text)
+        -- The ids are converted and hashed once. Without `is true`, the planner could join them in a nested loop.
+        where event.tenant = {tenant} and (event.aggregateid in (select unnest({ids}::uuid[])::text)) is true
     ))
 ),
 
