@@ -139,6 +139,44 @@ async fn filtered_items_and_lists_do_not_read_the_whole_batch() {
 }
 
 #[actix::test]
+async fn a_filter_by_language_skips_indexed_items_in_bulk_and_finds_the_others() {
+    let mut site = Site::new().await;
+    // Every hundredth is in Go. A third of those are waiting for the index, and a third were indexed without a source.
+    let add_languages = r#"
+        create temp view numbered as select *, right(id::text, 4)::int as n from submissions;
+        update judge_requests set body = '{"user":{"language":"go"}}' where submission_id::text like '%00';
+        insert into submission_search (tenant, submission_id, user_id, problem_id, language, search_text, tokens)
+        select tenant, id, user_id, problem_id,
+            case when n % 100 > 0 then 'cpp' when n % 300 = 100 then 'go' end, '', '{}'
+        from numbered where n % 300 > 0;
+        insert into names (tenant, kind, id, version, search_text)
+        select distinct tenant, 'language', language, 0, '' from submission_search where language is not null;
+        analyze"#;
+    site.database.batch_execute(add_languages).await.unwrap();
+    let batch = site.id("select id from rejudge_batches where reason = 'large'").await;
+    let expected = rows(&site.database, "select id from numbered where n > 4000 and n % 100 = 0 order by id").await;
+    let filter = DifferenceFilter { language: Some("go".to_owned()), ..DifferenceFilter::default() };
+    for limit in [1, 7, 100] {
+        let mut found: Vec<Uuid> = Vec::new();
+        loop {
+            let page =
+                differences::list(&site.pool, TENANT, batch, &filter, found.last().copied(), limit).await.unwrap();
+            assert_eq!(page.len(), (expected.len() - found.len()).min(usize::try_from(limit).unwrap()));
+            if page.is_empty() {
+                break;
+            }
+            found.extend(page.iter().map(|item| item.submission_id));
+        }
+        assert_eq!(Vec::from_iter(found.iter().map(Uuid::to_string)), expected);
+    }
+
+    site.work();
+    differences::list(&site.pool, TENANT, batch, &filter, None, 100).await.unwrap();
+    let work = site.work();
+    assert!(work.blocks < 8_000, "there's a lookup for each item: {work:?}");
+}
+
+#[actix::test]
 async fn the_status_looks_up_parked_submissions_again_only_for_other_tenants() {
     let mut site = Site::new().await;
     let park = "insert into dead_letters (id, boundary, cause_class, message, submission_id, generation)

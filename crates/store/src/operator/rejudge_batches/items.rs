@@ -12,7 +12,7 @@ use uuid::Uuid;
 
 use super::differences::DifferenceFilter;
 use crate::db::sql::{Sql, decoded, json_row, sql, sql_file};
-use crate::reports::search::languages::has_language;
+use crate::reports::search::languages::{has_language, in_other_languages};
 use crate::reports::selection::page_names;
 use crate::{OrUnknown, Pool, StoreResult};
 
@@ -106,18 +106,22 @@ pub(super) async fn rows<Row: DeserializeOwned>(
     after: Option<Uuid>,
     limit: i64,
 ) -> StoreResult<Vec<Row>> {
+    // The submissions' index and the items' index take turns skipping ahead, so the shorter list limits the steps.
+    let takes_turns = conditions.user_id.is_some() || conditions.problem_id.is_some();
     let statement = sql_file!(
         "items.sql",
         batch,
         tenant,
         after = after.unwrap_or_default(),
         limit,
+        step_size = if takes_turns { 1 } else { limit },
         change = &conditions.change,
         old_verdict = &conditions.old_verdict,
         new_verdict = &conditions.new_verdict,
         user_id = &conditions.user_id,
         problem_id = &conditions.problem_id,
         has_language = has_language(tenant, conditions.language.as_deref()),
+        in_other_languages = in_other_languages(tenant, conditions.language.as_deref(), Sql::fixed("step.ids")),
         is_next = is_next(tenant, conditions),
         is_unstable = is_unstable(),
         page_names = page_names(tenant),

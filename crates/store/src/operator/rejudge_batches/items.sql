@@ -4,48 +4,60 @@
 --
 -- `after`: only submissions with a higher id
 -- `old_verdict`: old verdict, or `none`
+-- `step_size`: number of items that are checked together
 -- `state`: state, `unfinished` or `all`; null lists only the changed and the unstable verdicts and scores
 
--- The submissions' index and the items' index take turns skipping ahead, so the shorter list limits the steps.
-with recursive scanned (id, is_match, matches) as (
-    select {after}::uuid, false, 0
+with recursive scanned (id, matching_ids, matches) as (
+    select {after}::uuid, array[]::uuid[], 0
     union all
-    select s.id, checked.is_match, previous.matches + checked.is_match::int
+    select step.ids[cardinality(step.ids)], checked.ids, previous.matches + cardinality(checked.ids)
     from scanned previous
     cross join lateral (
-        select submission_id as id
-        from rejudge_items
-        -- With an equality, the planner could follow the index by submission through the items of all batches.
-        where batch_id = any(array(select id from rejudge_batches where id = {batch} and tenant = {tenant}))
-            and {is_next}
-            and case coalesce({state}::text, 'differences')
-                when 'differences' then verdict_after is not null
-                    and ((verdict_before, score_before) is distinct from (verdict_after, score_after) or {is_unstable})
-                when 'unfinished' then state in ('waiting', 'begun')
-                else {state} in (state, 'all')
-            end
-            and case {change}::text
-                when 'loses_accepted' then verdict_before = 'accepted' and verdict_after <> 'accepted'
-                when 'gains_accepted' then verdict_before is distinct from 'accepted' and verdict_after = 'accepted'
-                when 'loses_points' then verdict_after is not null and coalesce(score_after, 0) < score_before
-                when 'gains_points' then score_after > coalesce(score_before, 0)
-                when 'unstable' then {is_unstable}
-                else true
-            end
-            and ({old_verdict}::text is null or coalesce(verdict_before, 'none') = {old_verdict})
-            and ({new_verdict}::text is null or verdict_after = {new_verdict})
-        order by batch_id, submission_id
-        limit 1
-    ) s
+        select array(
+            select submission_id
+            from rejudge_items
+            -- With an equality, the planner could follow the index by submission through the items of all batches.
+            where batch_id = any(array(select id from rejudge_batches where id = {batch} and tenant = {tenant}))
+                and {is_next}
+                and case coalesce({state}::text, 'differences')
+                    when 'differences' then verdict_after is not null
+                        and (
+                            (verdict_before, score_before) is distinct from (verdict_after, score_after)
+                            or {is_unstable}
+                        )
+                    when 'unfinished' then state in ('waiting', 'begun')
+                    else {state} in (state, 'all')
+                end
+                and case {change}::text
+                    when 'loses_accepted' then verdict_before = 'accepted' and verdict_after <> 'accepted'
+                    when 'gains_accepted' then verdict_before is distinct from 'accepted' and verdict_after = 'accepted'
+                    when 'loses_points' then verdict_after is not null and coalesce(score_after, 0) < score_before
+                    when 'gains_points' then score_after > coalesce(score_before, 0)
+                    when 'unstable' then {is_unstable}
+                    else true
+                end
+                and ({old_verdict}::text is null or coalesce(verdict_before, 'none') = {old_verdict})
+                and ({new_verdict}::text is null or verdict_after = {new_verdict})
+            order by batch_id, submission_id
+            limit {step_size}
+        ) as ids
+        offset 0
+    ) step
     cross join lateral (
-        select (
-            ({user_id}::text is null or (select user_id from submissions where id = s.id) = {user_id})
-            and ({problem_id}::text is null or (select problem_id from submissions where id = s.id) = {problem_id})
-            and {has_language}
-        ) is true as is_match
+        select array(
+            select id
+            from (
+                select unnest(step.ids)
+                except all
+                {in_other_languages}
+            ) s (id)
+            where ({user_id}::text is null or (select user_id from submissions where id = s.id) = {user_id})
+                and ({problem_id}::text is null or (select problem_id from submissions where id = s.id) = {problem_id})
+                and {has_language}
+        ) as ids
         offset 0
     ) checked
-    where previous.matches < {limit}
+    where previous.matches < {limit} and cardinality(step.ids) > 0
 ),
 
 page as materialized (
@@ -66,11 +78,10 @@ page as materialized (
         {is_unstable} as unstable,
         s.external_id, s.user_id, s.problem_id,
         (select language from submission_search where tenant = {tenant} and submission_id = s.id) as spelling
-    from scanned
-    cross join lateral (select * from rejudge_items where batch_id = {batch} and submission_id = scanned.id offset 0) i
+    from (select unnest(matching_ids) as id from scanned order by 1 limit {limit}) found
+    cross join lateral (select * from rejudge_items where batch_id = {batch} and submission_id = found.id offset 0) i
     -- Retention may have deleted the submission.
     left join lateral (select * from submissions where id = i.submission_id offset 0) s on true
-    where scanned.is_match
 ),
 
 {page_names}

@@ -17,3 +17,9 @@ pub(crate) fn spellings_of<'a>(tenant: &'a str, language: Option<&'a str>) -> Sq
 pub(crate) fn has_language<'a>(tenant: &'a str, language: Option<&'a str>) -> Sql<'a> {
     sql_file!("has_language.sql", tenant, language, spellings = spellings_of(tenant, language))
 }
+
+/// A query for submissions that [`has_language`] would reject, which cheaply finds most of those among `ids`. `ids` is
+/// the name of a sorted array.
+pub(crate) fn in_other_languages<'a>(tenant: &'a str, language: Option<&'a str>, ids: Sql<'a>) -> Sql<'a> {
+    sql_file!("in_other_languages.sql", tenant, language, ids, spellings = spellings_of(tenant, language))
+}
