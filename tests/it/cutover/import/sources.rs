@@ -2,10 +2,13 @@
 
 use judge_relay_judging::job::SOURCE_BYTES_MAX;
 use judge_relay_judging::problem::stored::StoredRequest;
+use judge_relay_store::reports::search::{Search, Terms, index};
+use judge_relay_store::reports::selection::Selection;
 use serde_json::json;
 
 use super::{import_file, outcome, warnings};
 use crate::harness::database::TestDatabase;
+use crate::harness::engine::PATIENCE;
 use crate::harness::problems::{upload_by_command, upload_pairs};
 use crate::harness::seed::TENANT;
 
@@ -57,6 +60,25 @@ async fn the_dry_run_says_why_rows_cannot_be_rejudged() {
     assert_eq!(import_file(url, &file, &options)["can_be_rejudged"], 2);
     let languages: Vec<String> = programs(&database).await.into_iter().map(|program| program.language).collect();
     assert_eq!(languages, ["python3", "cpp"]);
+}
+
+#[tokio::test]
+async fn a_search_finds_an_updated_row_by_its_new_language() {
+    let database = TestDatabase::fresh().await;
+    let url = &database.stores.database_url;
+    upload_pairs(&database.pool, TENANT, "p", &[("1", "1")]).await;
+    let found = async |language: &str| {
+        while index::step(&database.pool).await.unwrap() {}
+        let terms = Terms { text: None, language: Some(language.to_owned()) };
+        let search = Search::start(&database.pool, TENANT, &terms, PATIENCE).await.unwrap();
+        search.page(&Selection::default(), None, 10, PATIENCE).await.unwrap().rows.len()
+    };
+    import_file(url, &row(1, "p", "python", "print(1)"), &["--with-sources=false"]);
+    assert_eq!(found("python").await, 0);
+    import_file(url, &row(1, "p", "python", "print(1)"), &["--update"]);
+    assert_eq!(found("python").await, 1);
+    import_file(url, &row(1, "p", "cpp", "int main() {}"), &["--update"]);
+    assert_eq!([found("python").await, found("cpp").await], [0, 1]);
 }
 
 #[tokio::test]

@@ -140,6 +140,15 @@ requests as (
         end
 ),
 
+-- The new program may be in another language, which the search index has to learn. No count changes.
+reindexed as (
+    insert into submission_changes (tenant, day, contest_id, state, verdict, delta, submission_ids)
+    select {tenant}, 'epoch', '', '', '', 0, array_agg(id)
+    from written
+    where is_update and (request is not null or program is not null)
+    having count(*) > 0
+),
+
 -- After an update, the trigger record_accept corrects `counts` of an existing row.
 accepts as (
     insert into accepted_submissions

@@ -6,7 +6,8 @@
 with indexed as (
     insert into submission_search
     select * from json_populate_recordset(null::submission_search, {submissions}::json)
-    on conflict do nothing
+    -- An import can add or replace a submission's source.
+    on conflict (tenant, submission_id) do update set language = excluded.language, tokens = excluded.tokens
 )
 
 insert into names (tenant, kind, id, version, search_text)
