@@ -2,12 +2,12 @@
 
 use std::time::Instant;
 
-use judge_relay_lab::stores::{PrivateRedis, StoreOptions};
+use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 use redis::aio::MultiplexedConnection;
 use tokio_postgres::Client;
 
 use crate::harness::app::TestApp;
-use crate::harness::database::{rows, until};
+use crate::harness::database::{connect, rows, until};
 use crate::harness::seed::request_text;
 use crate::harness::stores::connect_redis;
 use crate::harness::wait::Wait;
@@ -47,8 +47,10 @@ async fn beats(postgres: &Client, count: u64) -> u64 {
 async fn a_process_with_nothing_to_do_asks_the_stores_rarely_and_wakes_for_what_others_write() {
     // Redis counts the commands of all its clients.
     let server = PrivateRedis::start(&StoreOptions::disposable()).unwrap();
-    let app = TestApp::builder().redis_url(&server.url()).in_process().await;
-    let postgres = &app.database.client;
+    // Other tests' transactions on a shared server would make the service look for changes more often.
+    let database = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
+    let _app = TestApp::builder().database_url(&database.url()).redis_url(&server.url()).serve().await;
+    let postgres = &connect(&database.url()).await;
     let mut redis = connect_redis(&server.url()).await.unwrap();
     // The idle waits grow for half a minute, and PostgreSQL may count a query ten seconds late.
     beats(postgres, 28).await;
