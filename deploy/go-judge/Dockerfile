@@ -4,7 +4,7 @@
 FROM criyle/go-judge:v1.12.2
 RUN apt-get update \
     && apt-get install -y --no-install-recommends \
-        gcc g++ libc6-dev python3 python3-pytest pypy3 default-jdk-headless rustc nodejs golang-go \
+        gcc g++ libc6-dev python3 python3-pytest pypy3 default-jdk-headless zip rustc nodejs golang-go \
     && rm -rf /var/lib/apt/lists/*
 # Without this, Go compiles its standard library again for each submission.
 RUN GODEBUG=installgoroot=all CGO_ENABLED=0 go install std && go clean -cache

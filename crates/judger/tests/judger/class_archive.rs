@@ -34,6 +34,23 @@ fn javac_uses_it() {
 }
 
 #[test]
+fn classes_are_packed_with_and_without_zip() {
+    if !has_command("javac") {
+        return;
+    }
+    let source = "package a.b; public class Main { static class Größe { int n = 3; } \
+                  public static void main(String[] a) { System.out.println(new Größe().n); } }";
+    let built_in = include_str!("../../src/languages/built_in.toml");
+    let script = built_in.split("'''").find(|part| part.contains("command -v zip")).unwrap();
+    for packer in ["zip", "no-such-program"] {
+        let script = script.replace("command -v zip", &format!("command -v {packer}"));
+        let languages = languages_file(&format!("java.compile = ['sh', '-c', '''{script}''']"));
+        let rig = Rig::new(Sandbox::Local, "java", &["--languages", languages.to_str().unwrap()]);
+        rig.expect(&java(source), "Accepted");
+    }
+}
+
+#[test]
 fn a_damaged_one_is_no_compile_error() {
     if !has_command("javac") {
         return;
