@@ -78,7 +78,14 @@ async fn a_search_finds_an_updated_row_by_its_new_language() {
     import_file(url, &row(1, "p", "python", "print(1)"), &["--update"]);
     assert_eq!(found("python").await, 1);
     import_file(url, &row(1, "p", "cpp", "int main() {}"), &["--update"]);
+    assert_eq!(database.rows("select language from submission_search").await, ["cpp"]);
     assert_eq!([found("python").await, found("cpp").await], [0, 1]);
+
+    // Earlier releases left the index as it was.
+    database.execute("update submission_search set language = null, tokens = '{}'").await;
+    assert_eq!(found("cpp").await, 0);
+    database.execute(include_str!("../../../../migrations/2027-01-08-082852_imported_languages/up.sql")).await;
+    assert_eq!(found("cpp").await, 1);
 }
 
 #[tokio::test]

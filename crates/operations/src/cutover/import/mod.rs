@@ -21,6 +21,7 @@ use judge_relay_store::audit::{self, Action, DONE};
 use judge_relay_store::cutover::imports;
 use judge_relay_store::delivery::counters;
 use judge_relay_store::problems::languages;
+use judge_relay_store::reports::search::index;
 use judge_relay_store::{Pool, StoreResult};
 use judge_relay_tabular as tabular;
 use judge_relay_tabular::{Reader, Row};
@@ -168,6 +169,10 @@ impl Import<'_> {
                 summed = written;
             }
             if is_end {
+                // Until the index catches up, filters go by the language of a source that was replaced.
+                if written > 0 && report.counts.updated > 0 {
+                    while index::step(self.pool).await? {}
+                }
                 return Ok(self.record_end(report).await?);
             }
         }

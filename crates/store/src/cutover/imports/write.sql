@@ -144,9 +144,12 @@ requests as (
 reindexed as (
     insert into submission_changes (tenant, day, contest_id, state, verdict, delta, submission_ids)
     select {tenant}, 'epoch', '', '', '', 0, array_agg(id)
-    from written
-    where is_update and (request is not null or program is not null)
-    having count(*) > 0
+    from (
+        select id, row_number() over () / 250 as chunk
+        from written
+        where is_update and (request is not null or program is not null)
+    ) changed
+    group by chunk
 ),
 
 -- After an update, the trigger record_accept corrects `counts` of an existing row.

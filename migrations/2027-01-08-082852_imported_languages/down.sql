@@ -1,0 +1,1 @@
+-- The queued rows suit the previous schema too.
