@@ -42,7 +42,8 @@ compared as (
     from sent
 ),
 
-ended as (
+-- Materialized, or a nested loop could compute it again for each item.
+ended as materialized (
     select submission_id, min(sequence) filter (where entry_id <= highest_earlier_id) as first_out_of_order
     from compared
     group by submission_id
