@@ -80,7 +80,7 @@ fn a_case_is_rerun_only_if_that_can_change_its_result() {
     let flags = ["--sandbox", &sandbox.url(), "--slots", "1", "--only-languages", LANGUAGES];
     let rig = Rig::start(&flags, TOKEN).unwrap().ready();
     let spins = format!("{ADDS_ONE}; read more; {SPIN}");
-    let spins_after_its_input = with(managed(1, &spins, "exec 8>&-; read value <&9 || exit 1"), CPU, 100);
+    let spins_after_its_input = with(managed(1, &spins, "exec 8>&-; read value <&9 || exit 1"), CPU, SPIN_LIMIT_MS);
     for (job, kind, runs) in
         [(spins_after_its_input, "TimeLimitExceeded", 1), (managed(2, "", REPORTS), "WrongAnswer", 2)]
     {
