@@ -91,7 +91,8 @@ impl Encoding {
 
     /// Decodes a whole file. Invalid bytes become U+FFFD, and the error says where the first of them are.
     pub fn decode_lossy(self, bytes: &[u8]) -> (String, Option<InvalidText>) {
-        let (mut text, mut invalid) = (String::with_capacity(bytes.len()), None);
+        let mut text = String::with_capacity(bytes.len());
+        let mut invalid = None;
         self.new_decoder().append(bytes, true, &mut text, |before| {
             invalid.get_or_insert_with(|| InvalidText { line: before.matches('\n').count() + 1, encoding: self });
             char::REPLACEMENT_CHARACTER

@@ -24,7 +24,9 @@ const EVERY_KIND: &str = "
 fn a_changed_verdict_is_explained_from_a_users_name_in_three_clicks() {
     on_dashboard(async |dashboard| {
         let url = dashboard.app.database_url().to_owned();
-        let (browser, database, pool) = (&dashboard.browser, connect(&url).await, pool(&url, 1));
+        let browser = &dashboard.browser;
+        let database = connect(&url).await;
+        let pool = pool(&url, 1);
         let verdict = "select generation, verdict from submissions where tenant = 'default' and state = 'judged'";
         upload_pairs(&pool, "default", "sum", &[("1 2", "3")]).await;
         let id =

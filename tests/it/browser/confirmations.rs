@@ -29,7 +29,8 @@ async fn close_dialog(dashboard: &Dashboard) {
 #[ignore = "slow"]
 fn a_bulk_action_spares_arrivals_and_reports_what_it_changed() {
     on_dashboard(async |dashboard| {
-        let (browser, database) = (&dashboard.browser, connect(dashboard.app.database_url()).await);
+        let browser = &dashboard.browser;
+        let database = connect(dashboard.app.database_url()).await;
         let states = "select string_agg(state, ' ' order by created_at) from submissions where tenant = 'default'";
         dashboard.call("/v1/admin/lanes/default:pause", &Value::Null).await;
         let first = dashboard.submit("first", ACCEPTED).await;
@@ -70,7 +71,8 @@ fn a_bulk_action_spares_arrivals_and_reports_what_it_changed() {
 #[ignore = "slow"]
 fn trying_again_after_a_lost_response_creates_no_second_batch() {
     on_dashboard(async |dashboard| {
-        let (browser, database) = (&dashboard.browser, connect(dashboard.app.database_url()).await);
+        let browser = &dashboard.browser;
+        let database = connect(dashboard.app.database_url()).await;
         let id = dashboard.submit("one", ACCEPTED).await;
         read_until(&dashboard.app, &id, "judged").await;
         dashboard.open_form("rejudges").await;
@@ -97,7 +99,8 @@ fn trying_again_after_a_lost_response_creates_no_second_batch() {
 #[ignore = "slow"]
 fn the_same_action_long_after_a_lost_response_is_a_new_one() {
     on_dashboard(async |dashboard| {
-        let (browser, database) = (&dashboard.browser, connect(dashboard.app.database_url()).await);
+        let browser = &dashboard.browser;
+        let database = connect(dashboard.app.database_url()).await;
         let id = dashboard.submit("one", ACCEPTED).await;
         read_until(&dashboard.app, &id, "judged").await;
         dashboard.open_form("rejudges").await;
@@ -120,7 +123,9 @@ fn the_same_action_long_after_a_lost_response_is_a_new_one() {
 fn a_stale_comparison_is_repeated_and_two_tabs_share_its_ticks() {
     on_dashboard(async |dashboard| {
         let url = dashboard.app.database_url().to_owned();
-        let (browser, database, pool) = (&dashboard.browser, connect(&url).await, pool(&url, 1));
+        let browser = &dashboard.browser;
+        let database = connect(&url).await;
+        let pool = pool(&url, 1);
         let verdicts = "select string_agg(verdict, ' ' order by verdict) from submissions where tenant = 'default'";
         upload_pairs(&pool, "default", "sum", &[("1 2", "3")]).await;
         for user in ["ann", "bo"] {
@@ -163,7 +168,8 @@ fn a_stale_comparison_is_repeated_and_two_tabs_share_its_ticks() {
 #[ignore = "slow"]
 fn an_erasure_in_one_course_says_what_remains() {
     on_dashboard(async |dashboard| {
-        let (browser, database) = (&dashboard.browser, connect(dashboard.app.database_url()).await);
+        let browser = &dashboard.browser;
+        let database = connect(dashboard.app.database_url()).await;
         dashboard.call("/v1/admin/lanes/default:pause", &Value::Null).await;
         for course in ["cs1", "cs2"] {
             let id = dashboard.submit(course, ACCEPTED).await;

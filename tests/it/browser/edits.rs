@@ -34,7 +34,8 @@ fn two_tabs_edit_an_endpoint_without_overwriting_each_other() {
     const FORM: &str = "form[data-method=PATCH]";
     const OTHER_TYPES: &str = "[name=event_types][data-kind=list]";
     on_dashboard(async |dashboard| {
-        let (browser, database) = (&dashboard.browser, &dashboard.app.database.client);
+        let browser = &dashboard.browser;
+        let database = &dashboard.app.database.client;
         let stored = "select url, concurrency_max from webhook_endpoints";
         dashboard.call("/v1/admin/webhooks", &json!({ "name": "site", "url": "https://site.test/0" })).await;
         let save_url = async |url: &str| {
@@ -108,7 +109,8 @@ fn an_unsaved_lane_looks_unsaved_until_it_is_saved() {
     const WEIGHT: &str = "[form=lane-contest][name=weight]";
     const RESERVE: &str = "[form=lane-default][name=reserve]";
     on_dashboard(async |dashboard| {
-        let (browser, database) = (&dashboard.browser, &dashboard.app.database.client);
+        let browser = &dashboard.browser;
+        let database = &dashboard.app.database.client;
         let stored = "select string_agg(weight || '/' || reserve, ' ' order by name) from lanes
                       where name in ('contest', 'default')";
         dashboard.replace_text(WEIGHT, "30").await;
@@ -147,7 +149,8 @@ fn an_unsaved_lane_looks_unsaved_until_it_is_saved() {
 #[ignore = "slow"]
 fn a_fix_in_the_quarantine_returns_to_the_list() {
     on_dashboard(async |dashboard| {
-        let (browser, database) = (&dashboard.browser, &dashboard.app.database);
+        let browser = &dashboard.browser;
+        let database = &dashboard.app.database;
         dashboard.call("/v1/admin/lanes/default:pause", &json!(null)).await;
         dashboard.submit("one", super::ACCEPTED).await;
         let quarantine = "update outbox_events set quarantined_at = clock_timestamp(), last_error = 'no'
