@@ -169,11 +169,13 @@ impl Import<'_> {
                 summed = written;
             }
             if is_end {
-                // Until the index catches up, filters go by the language of a source that was replaced.
+                self.record_end(report).await?;
+                // Until the index catches up, filters go by the language of a source that was replaced. The rows are
+                // stored, so an error doesn't fail the import: SearchIndexer reports it, and finishes the work.
                 if written > 0 && report.counts.updated > 0 {
-                    while index::step(self.pool).await? {}
+                    while matches!(index::step(self.pool).await, Ok(true)) {}
                 }
-                return Ok(self.record_end(report).await?);
+                return Ok(());
             }
         }
     }
