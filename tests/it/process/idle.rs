@@ -47,8 +47,9 @@ async fn beats(postgres: &Client, count: u64) -> u64 {
 async fn a_process_with_nothing_to_do_asks_the_stores_rarely_and_wakes_for_what_others_write() {
     // Redis counts the commands of all its clients.
     let server = PrivateRedis::start(&StoreOptions::disposable()).unwrap();
-    // Other tests' transactions on a shared server would make the service look for changes more often.
-    let database = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
+    // Other tests' transactions on a shared server would make the service look for changes more often. Autovacuum's
+    // transactions would count as queries.
+    let database = PrivatePostgres::start(&StoreOptions::disposable().setting("autovacuum", "off")).unwrap();
     let _app = TestApp::builder().database_url(&database.url()).redis_url(&server.url()).serve().await;
     let postgres = &connect(&database.url()).await;
     let mut redis = connect_redis(&server.url()).await.unwrap();
