@@ -122,10 +122,15 @@ async fn cost_stays_beside_a_dump() {
     let dump = connect(&database.stores.database_url).await;
     dump.batch_execute("begin isolation level repeatable read; select 1").await.unwrap();
     let mut lines = Lines::scanned(&single).await.unwrap();
+    let publish = async |lines: &mut Lines, room: usize| {
+        assert_eq!(claim_up_to(&single, lines, room).await.len(), 2 * room);
+        database.execute(&format!("{PUBLISH} where claimed_by is not null")).await;
+    };
+    // A claim also reads what the previous one has written, so both that are counted follow one of the same size.
+    publish(&mut lines, 10).await;
     let (_, at_first) = counted_claim(&single, &mut lines).await;
     for room in [1_000; 10].into_iter().chain([10]) {
-        assert_eq!(claim_up_to(&single, &mut lines, room).await.len(), 2 * room);
-        database.execute(&format!("{PUBLISH} where claimed_by is not null")).await;
+        publish(&mut lines, room).await;
     }
     let (claimed, at_last) = counted_claim(&single, &mut lines).await;
     assert_eq!(claimed.len(), 20);
