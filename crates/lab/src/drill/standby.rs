@@ -1,7 +1,7 @@
 //! The drill `standby`: two judgers share a sandbox, and the active one fails in one way after the other. Programs
 //! arrive all the time, and a long job is running at each fault.
 
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context, ensure};
@@ -46,15 +46,18 @@ pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<Dril
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let url = format!("http://{}", listener.local_addr()?);
     let _sandbox = judge_relay_judger::stand_in::serve(listener)?;
-    // The older one becomes active.
-    let mut first = start_judger("first", &url, parameters).await?;
-    let mut second = start_judger("second", &url, parameters).await?;
+    let older = start_judger("older", &url, parameters).await?;
+    let newer = start_judger("newer", &url, parameters).await?;
     let variables = vec![
         ("HENG_BASE_URL".to_owned(), "http://judger.invalid/c/v1".to_owned()),
-        ("HENG_ADDRESSES".to_owned(), format!("{},{}", first.address(), second.address())),
+        ("HENG_ADDRESSES".to_owned(), format!("{},{}", older.address(), newer.address())),
     ];
     let plan = Plan { variables, breaks: Some(Part::Judge), ..Plan::default() };
     let environment = DrillEnvironment::start(&plan, parameters).await?;
+    // Either one can be chosen. The judgers' probes fail until a replica is ready, and the deciding poll may show only
+    // the older one's failure.
+    let is_older_active = active_address(&environment, parameters).await? == older.address();
+    let (mut first, mut second) = if is_older_active { (older, newer) } else { (newer, older) };
     let to_first = TcpProxy::before(first.address()).await?;
     let through_proxy = format!("{},{}", to_first.address(), second.address());
     environment.replicas.lock(1).await?.set("HENG_ADDRESSES", Some(through_proxy));
@@ -89,6 +92,17 @@ async fn start_judger(name: &str, sandbox: &str, parameters: &DrillParameters<'_
     let mut judger = PrivateJudger::start_with(std::env::current_exe()?, &options, variables, Some(&logs))?;
     judger.until_ready().await?;
     Ok(judger)
+}
+
+/// Waits until the service has chosen a judger.
+async fn active_address(
+    environment: &DrillEnvironment,
+    parameters: &DrillParameters<'_>,
+) -> anyhow::Result<SocketAddr> {
+    let sql = "select judger.value ->> 'address' from controller_reports, jsonb_each(evidence -> 'judgers') judger
+               where judger.key = roster -> 'active' ->> 'start_id'";
+    let look = async || environment.database.ask(sql).await?.pop().context("no judger is active");
+    Ok(eventually(parameters, look).await?.parse()?)
 }
 
 async fn restart(judger: &mut PrivateJudger, languages: &str) -> anyhow::Result<()> {
