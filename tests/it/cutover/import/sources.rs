@@ -89,6 +89,23 @@ async fn a_search_finds_an_updated_row_by_its_new_language() {
 }
 
 #[tokio::test]
+async fn an_update_succeeds_although_the_search_index_fails() {
+    let database = TestDatabase::fresh().await;
+    let url = &database.stores.database_url;
+    upload_pairs(&database.pool, TENANT, "p", &[("1", "1")]).await;
+    import_file(url, &row(1, "p", "python", "print(1)"), &[]);
+    database.execute("alter table submission_search add constraint rejects_all check (false) not valid").await;
+
+    assert_eq!(outcome(&import_file(url, &row(1, "p", "cpp", "int main() {}"), &["--update"])), "1 updated");
+    let audit = "select details -> 'updated' from operator_actions where action = 'submission.import' order by id";
+    assert_eq!(database.rows(audit).await, ["0", "1"]);
+
+    database.execute("alter table submission_search drop constraint rejects_all").await;
+    while index::step(&database.pool).await.unwrap() {}
+    assert_eq!(database.rows("select language from submission_search").await, ["cpp"]);
+}
+
+#[tokio::test]
 async fn a_source_keeps_its_white_space_but_not_a_tables_padding() {
     let database = TestDatabase::fresh().await;
     upload_pairs(&database.pool, TENANT, "p", &[("1", "1")]).await;
