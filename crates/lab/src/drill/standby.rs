@@ -71,7 +71,7 @@ pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<Dril
     let faults = async {
         stages.kill(&mut first).await?;
         stages.freeze(&second).await?;
-        stages.cut_off(&to_first).await?;
+        stages.cut_off(&first, &to_first).await?;
         stages.restart_beside_lacking(&mut first, &mut second).await?;
         stages.stop(&mut first).await?;
         has_ended.set(true);
@@ -131,7 +131,7 @@ struct Stage {
 
 impl Stages<'_> {
     async fn kill(&self, active: &mut PrivateJudger) -> anyhow::Result<()> {
-        let stage = self.begin("SIGKILL of the active judger").await?;
+        let stage = self.begin("SIGKILL of the active judger", active).await?;
         active.kill()?;
         self.until_runs(&stage.long, 2).await?;
         if !self.parameters.is_short {
@@ -145,21 +145,20 @@ impl Stages<'_> {
     }
 
     async fn freeze(&self, active: &PrivateJudger) -> anyhow::Result<()> {
-        let stage = self.begin("SIGSTOP of the active judger, and SIGCONT after the change").await?;
+        let stage = self.begin("SIGSTOP of the active judger, and SIGCONT after the change", active).await?;
         active.freeze()?;
         self.until_runs(&stage.long, 2).await?;
         active.thaw()?;
         eventually(self.parameters, async || {
-            let metrics = self.client.text(&format!("http://{}/metrics", active.address())).await?;
-            ensure!(metrics.contains("held_jobs{state=\"running\"} 0\n"), "the replaced judger keeps its slots");
+            ensure!(self.is_idle(active).await?, "the replaced judger keeps its slots");
             Ok(())
         })
         .await?;
         self.end(stage, 20.0).await
     }
 
-    async fn cut_off(&self, to_active: &TcpProxy) -> anyhow::Result<()> {
-        let stage = self.begin("one replica is cut off from the active judger").await?;
+    async fn cut_off(&self, active: &PrivateJudger, to_active: &TcpProxy) -> anyhow::Result<()> {
+        let stage = self.begin("one replica is cut off from the active judger", active).await?;
         to_active.hang();
         tokio::time::sleep(CUT_FOR).await;
         // The client submits through all replicas.
@@ -176,7 +175,7 @@ impl Stages<'_> {
         active: &mut PrivateJudger,
         standby: &mut PrivateJudger,
     ) -> anyhow::Result<()> {
-        let stage = self.begin("restart of the active judger beside a standby without Python").await?;
+        let stage = self.begin("restart of the active judger beside a standby without Python", active).await?;
         restart(standby, "plaintext").await?;
         self.until("(select evidence::text like '%\"offered\": [\"plaintext\"]%' from controller_reports)").await?;
         if !self.parameters.is_short {
@@ -192,7 +191,7 @@ impl Stages<'_> {
     }
 
     async fn stop(&self, active: &mut PrivateJudger) -> anyhow::Result<()> {
-        let stage = self.begin("SIGTERM of the active judger").await?;
+        let stage = self.begin("SIGTERM of the active judger", active).await?;
         let began = Instant::now();
         active.terminate().await?;
         // It would finish the long job for as long as it may, if that were not taken from it.
@@ -203,14 +202,19 @@ impl Stages<'_> {
         self.end(stage, 5.0).await
     }
 
-    /// Waits for a standby and starts a long job.
-    async fn begin(&self, what: &'static str) -> anyhow::Result<Stage> {
+    /// Waits for a standby and starts a long job, which must run on `active`.
+    async fn begin(&self, what: &'static str, active: &PrivateJudger) -> anyhow::Result<Stage> {
         self.until(HAS_STANDBY).await?;
         let mut request = SLEEPER.request(LONG_CASES);
         request["test"]["policy"] = json!("all");
         let body = json!({ "problem_id": "sum", "user_id": "sleeper", "request": request });
         let long = self.client.submit(&Submission { key: format!("long-{}", self.record.faults()), body }).await?;
         self.until_runs(&long, 1).await?;
+        eventually(self.parameters, async || {
+            ensure!(!self.is_idle(active).await?, "the standby has taken over before this fault: {what}");
+            Ok(())
+        })
+        .await?;
         self.record.fault(what).await?;
         Ok(Stage { what, long, began: self.now().await? })
     }
@@ -284,6 +288,11 @@ impl Stages<'_> {
             Ok(())
         })
         .await
+    }
+
+    async fn is_idle(&self, judger: &PrivateJudger) -> anyhow::Result<bool> {
+        let metrics = self.client.text(&format!("http://{}/metrics", judger.address())).await?;
+        Ok(metrics.contains("held_jobs{state=\"running\"} 0\n"))
     }
 
     async fn now(&self) -> anyhow::Result<f64> {
