@@ -106,6 +106,20 @@ async fn an_update_succeeds_although_the_search_index_fails() {
 }
 
 #[tokio::test]
+async fn an_update_leaves_an_older_backlog_of_the_search_index() {
+    let database = TestDatabase::fresh().await;
+    let url = &database.stores.database_url;
+    upload_pairs(&database.pool, TENANT, "p", &[("1", "1")]).await;
+    let rows: String = (1..=3_000).map(|id| row(id, "p", "python", "print(1)")).collect();
+    import_file(url, &rows, &[]);
+
+    import_file(url, &row(1, "p", "cpp", "int main() {}"), &["--update"]);
+    assert_eq!(database.row("select count(*) from submission_search where language = 'cpp'").await, "1");
+    let indexed: usize = database.row("select count(*) from submission_search").await.parse().unwrap();
+    assert!(indexed < 1_500, "{indexed} submissions were indexed");
+}
+
+#[tokio::test]
 async fn a_source_keeps_its_white_space_but_not_a_tables_padding() {
     let database = TestDatabase::fresh().await;
     upload_pairs(&database.pool, TENANT, "p", &[("1", "1")]).await;

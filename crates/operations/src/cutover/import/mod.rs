@@ -143,6 +143,7 @@ impl Import<'_> {
         let sources =
             SourceReader { options: &self.options.sources, offered: LanguageNames::read(self.pool).await?, site };
         let mut problems = UploadedProblems::default();
+        let earlier_changes = index::QueueEnd::now(self.pool).await?;
         loop {
             // A plain import finds the rows of earlier batches in the database, and needs no memory for them.
             if !self.options.dry_run && !self.options.update {
@@ -171,9 +172,14 @@ impl Import<'_> {
             if is_end {
                 self.record_end(report).await?;
                 // Until the index catches up, filters go by the language of a source that was replaced. The rows are
-                // stored, so an error doesn't fail the import: SearchIndexer reports it, and finishes the work.
-                if written > 0 && report.counts.updated > 0 {
-                    while matches!(index::step(self.pool).await, Ok(true)) {}
+                // stored, so an error doesn't fail the import.
+                if written > 0
+                    && report.counts.updated > 0
+                    && let Err(error) = index::catch_up_since(self.pool, earlier_changes).await
+                {
+                    log::error!(
+                        "the rows are imported, but filters may miss them until the service indexes them: {error}"
+                    );
                 }
                 return Ok(());
             }

@@ -41,7 +41,7 @@ pub async fn step(pool: &Pool) -> StoreResult<bool> {
         .transaction(async |connection| {
             connection.batch_execute(BEGIN).await?;
             // What arrives during the step is no backlog.
-            let newest: Option<i64> = sql!("select max(id) from submission_changes").get_result(connection).await?;
+            let newest = newest_change(connection).await?;
             index_submissions(connection).await?;
             let has_more_names = index_names(connection).await?;
             let statement = sql!("select max(id) is not null from submission_changes where id <= {newest}", newest);
@@ -49,6 +49,37 @@ pub async fn step(pool: &Pool) -> StoreResult<bool> {
             Ok(has_more || has_more_names)
         })
         .await
+}
+
+/// The end of the queue at one moment. Changes that are queued later come after it.
+#[derive(Clone, Copy, Debug)]
+pub struct QueueEnd(i64);
+
+impl QueueEnd {
+    pub async fn now(pool: &Pool) -> StoreResult<QueueEnd> {
+        Ok(QueueEnd(newest_change(&mut *pool.get().await?).await?))
+    }
+}
+
+/// Indexes the changes that were queued between `start` and now. An older backlog is left to SearchIndexer.
+pub async fn catch_up_since(pool: &Pool, start: QueueEnd) -> StoreResult<()> {
+    let end = QueueEnd::now(pool).await?;
+    loop {
+        let statement = sql!(
+            "select max(id) is not null from submission_changes where id > {start} and id <= {end}",
+            start = start.0,
+            end = end.0
+        );
+        if !statement.get_result::<bool>(&mut pool.get().await?).await? {
+            return Ok(());
+        }
+        step(pool).await?;
+    }
+}
+
+/// Zero if the queue is empty.
+async fn newest_change(connection: &mut AsyncPgConnection) -> StoreResult<i64> {
+    Ok(sql!("select coalesce(max(id), 0) from submission_changes").get_result(connection).await?)
 }
 
 async fn index_submissions(connection: &mut AsyncPgConnection) -> StoreResult<()> {
