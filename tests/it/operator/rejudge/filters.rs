@@ -1,6 +1,7 @@
 //! Every filter of the list selects a rejudge.
 
 use judge_relay_store::operator::rejudge_batches::work;
+use judge_relay_store::reports::search::index;
 use serde_json::{Value, json};
 
 use super::overlaps::rejudge;
@@ -103,4 +104,21 @@ async fn a_selection_with_lookups_continues_after_a_step_without_matches() {
     for expected in [Some(0), Some(1), None] {
         assert_eq!(work::select(&database.pool, batch, 10_000).await.unwrap(), expected);
     }
+}
+
+#[actix::test]
+async fn an_item_loses_its_language_with_its_submission() {
+    let database = TestDatabase::fresh().await;
+    database.submit_all(&[new_submission("deleted")]).await;
+    while index::step(&database.pool).await.unwrap() {}
+    let (batch, _) = json_of(&database, &["rejudge", "--json", "batch", "--language=cpp"]);
+    let batch = batch["id"].as_str().unwrap();
+    work::select(&database.pool, batch.parse().unwrap(), 10).await.unwrap();
+    let item = || json_of(&database, &["rejudge", "--json", "items", batch]).0[0].clone();
+    assert_eq!(item()["language"], "cpp");
+
+    // The search index still has the submission.
+    database.execute("delete from judge_requests; delete from outbox_events; delete from submissions").await;
+    let item = item();
+    assert!(item["submission_id"].is_string() && item["language"].is_null(), "{item}");
 }

@@ -90,10 +90,10 @@ select row_to_json(d)::text
 from (
     select
         page.*,
-        -- The search index may have a backlog.
-        coalesce(
+        -- The search index may have a backlog, of both new and deleted submissions.
+        case when user_id is not null then coalesce(
             (select by_spelling from languages) ->> spelling, submission_language({tenant}, submission_id)
-        ) as language,
+        ) end as language,
         (select name from display_names n where (n.tenant, n.kind, n.id) = ({tenant}, 'user', user_id)) as user_name,
         (select by_id from problems) ->> problem_id as problem_name
     from page
