@@ -14,7 +14,7 @@ use crate::harness::wait::Wait;
 
 /// Heartbeats during which queries are counted: about a minute, so that late counts weigh little.
 const BEATS: u64 = 40;
-/// Queries of both stores per second. About 24 are usual, and over 60 without idle waits. A busy machine asks less often.
+/// Queries of both stores per second. About 25 are usual, and over 60 without idle waits.
 const PER_SECOND_MAX: f64 = 27.0;
 
 /// What the stores have been asked since they were started.
