@@ -84,8 +84,8 @@ pub struct BatchAnswer {
     /// in lists.
     pub arrived: Option<Arrivals>,
     /// The submissions that still use a version that was replaced before the batch was created, because they were
-    /// committed or judged too late to be selected. Null in lists, until the selection is complete, and for a
-    /// cancelled batch.
+    /// committed or judged too late to be selected. On a large site, only the newest submissions are checked, and
+    /// `is_exact` is false. Null in lists, until the selection is complete, and for a cancelled batch.
     pub missed: Option<Arrivals>,
     /// The rejudges that are blocked by a failing language or file. They count toward `open_max`. Null in lists.
     pub blocked: Option<Vec<BlockedRejudges>>,

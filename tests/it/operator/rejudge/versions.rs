@@ -2,6 +2,7 @@
 
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::operator::rejudge::count_outdated;
+use judge_relay_store::reports::selection::SCANNED_MAX;
 use serde_json::{Value, json};
 
 use super::overlaps::{paused, rejudge, resume};
@@ -131,6 +132,25 @@ async fn an_old_submission_that_is_judged_after_the_selection_is_reported() {
         set verdict = 'compile_error', counted_verdict = 'compile_error', judged_at = clock_timestamp()";
     relay.database.execute(judged_late).await;
     assert_eq!(read(relay, batch).await.missed.unwrap().examples, [waiting.0]);
+}
+
+#[actix::test]
+async fn the_number_of_missed_submissions_is_exact_only_if_all_were_checked() {
+    let relay = &TestApp::builder().by_hand().await;
+    upload(relay, 1);
+    let batch = rejudge(relay, "batch --verdict compile_error", &Value::Null);
+    run_until(relay, batch, "done").await;
+    for (numbers, is_exact) in [(format!("2, {SCANNED_MAX}"), true), ("0, 1".to_owned(), false)] {
+        let add_old_submissions = format!(
+            "insert into submissions (id, tenant, idempotency_key, user_id, problem_id, lane, state)
+             select lpad((n + 1)::text, 32, '0')::uuid, '{TENANT}', n, 'ann', 'p', 'default', 'cancelled'
+             from generate_series({numbers}) n;
+             analyze submissions"
+        );
+        relay.database.execute(&add_old_submissions).await;
+        let missed = read(relay, batch).await.missed.unwrap();
+        assert_eq!((missed.count, missed.is_exact), (0, is_exact));
+    }
 }
 
 #[actix::test]

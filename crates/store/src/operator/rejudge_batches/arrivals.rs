@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::BatchRow;
-use crate::reports::selection::{self, COUNTED_MAX, Selection};
+use crate::reports::selection::{self, Selection};
 use crate::{Pool, StoreResult};
 
 const EXAMPLES: usize = 5;
@@ -18,7 +18,7 @@ const EXAMPLES: usize = 5;
 pub struct Arrivals {
     /// The number of submissions.
     pub count: i64,
-    /// False if `count` is an estimate.
+    /// False if there are too many submissions to check, in which case `count` is an estimate or a lower bound.
     pub is_exact: bool,
     /// A few of the newest of these submissions.
     pub examples: Vec<Uuid>,
@@ -60,7 +60,7 @@ pub(super) async fn missed(pool: &Pool, tenant: &str, batch: &BatchRow) -> Store
     let is_relevant = batch.selected_at.is_some() && batch.state != BatchState::Cancelled;
     let given = serde_json::from_value::<Selection>(batch.selection.clone()).ok();
     let Some(given) = given.filter(|_| is_relevant) else { return Ok(None) };
-    let ids = selection::missed_by_batch(pool, tenant, &given, batch.id, batch.created_at).await?;
-    let count = i64::try_from(ids.len()).unwrap_or(i64::MAX);
-    Ok(Some(Arrivals { count, is_exact: count <= COUNTED_MAX, examples: ids.into_iter().take(EXAMPLES).collect() }))
+    let (total, ids) = selection::missed_by_batch(pool, tenant, &given, batch.id, batch.created_at).await?;
+    let examples = ids.into_iter().take(EXAMPLES).collect();
+    Ok(Some(Arrivals { count: total.count, is_exact: total.is_exact, examples }))
 }

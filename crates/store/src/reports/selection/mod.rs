@@ -207,15 +207,15 @@ pub(crate) async fn add_batch_items(
     Ok((statement.execute(connection).await?, last_id))
 }
 
-/// The matches that a batch hasn't selected although their version was outdated at its creation, newest first. It scans
-/// only the newest submissions, and returns at most one more than [`COUNTED_MAX`].
+/// The matches that a batch hasn't selected although their version was outdated at its creation: their number, and their
+/// ids, newest first. It scans only the newest submissions, and returns at most one more than [`COUNTED_MAX`].
 pub(crate) async fn missed_by_batch(
     pool: &Pool,
     tenant: &str,
     selection: &Selection,
     batch: Uuid,
     created_at: DateTime<Utc>,
-) -> StoreResult<Vec<Uuid>> {
+) -> StoreResult<(Count, Vec<Uuid>)> {
     // The statement's own test of the version implies this filter, and runs for far fewer rows.
     let outdated = selection.outdated.filter(|is_outdated| !is_outdated);
     let to = Some(selection.to.map_or(created_at, |to| to.min(created_at)));
@@ -225,7 +225,12 @@ pub(crate) async fn missed_by_batch(
         selection.verdict.is_some() || selection.state.is_some() || selection.stuck_seconds.is_some();
     let from = selection.from.max((!waits_for_outcome).then(|| created_at - TimeDelta::days(1)));
     let selection = Selection { outdated, from, to, ..selection.clone() };
-    let matching = selection.matching(tenant, selection.id_range(), Scan::Newest);
+    let range = selection.id_range();
+    let matching = selection.matching(tenant, range, Scan::Newest);
     let statement = sql_file!("missed_by_batch.sql", matching, batch, created_at, limit = COUNTED_MAX + 1);
-    Ok(statement.load(&mut pool.get().await?).await?)
+    let mut connection = pool.get().await?;
+    let ids: Vec<Uuid> = statement.load(&mut connection).await?;
+    let count = i64::try_from(ids.len()).unwrap_or(i64::MAX);
+    let is_exact = count <= COUNTED_MAX && pages::scan_end(&mut connection, tenant, &selection, range).await?.is_none();
+    Ok((Count { count, is_exact }, ids))
 }
