@@ -65,7 +65,7 @@ pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<Dril
     environment.replicas.until_ready(1).await?;
     let client = Client::new(environment.replicas.urls());
     let record = Recorder::start(parameters, &environment.database);
-    let stages = Stages { parameters, environment, client, began: SystemTime::now(), record };
+    let stages = Stages { parameters, environment, client, second: second.address(), began: SystemTime::now(), record };
 
     let has_ended = std::cell::Cell::new(false);
     let faults = async {
@@ -116,6 +116,8 @@ struct Stages<'a> {
     parameters: &'a DrillParameters<'a>,
     environment: DrillEnvironment,
     client: Client,
+    /// The address of the second judger. The first one has two, because of its proxy.
+    second: SocketAddr,
     began: SystemTime,
     record: Recorder<'a>,
 }
@@ -150,7 +152,8 @@ impl Stages<'_> {
         self.until_runs(&stage.long, 2).await?;
         active.thaw()?;
         eventually(self.parameters, async || {
-            ensure!(self.is_idle(active).await?, "the replaced judger keeps its slots");
+            let metrics = self.client.text(&format!("http://{}/metrics", active.address())).await?;
+            ensure!(metrics.contains("held_jobs{state=\"running\"} 0\n"), "the replaced judger keeps its slots");
             Ok(())
         })
         .await?;
@@ -202,7 +205,7 @@ impl Stages<'_> {
         self.end(stage, 5.0).await
     }
 
-    /// Waits for a standby and starts a long job, which must run on `active`.
+    /// Waits for a standby and starts a long job. Fails unless the service agrees that `active` is the active judger.
     async fn begin(&self, what: &'static str, active: &PrivateJudger) -> anyhow::Result<Stage> {
         self.until(HAS_STANDBY).await?;
         let mut request = SLEEPER.request(LONG_CASES);
@@ -210,11 +213,9 @@ impl Stages<'_> {
         let body = json!({ "problem_id": "sum", "user_id": "sleeper", "request": request });
         let long = self.client.submit(&Submission { key: format!("long-{}", self.record.faults()), body }).await?;
         self.until_runs(&long, 1).await?;
-        eventually(self.parameters, async || {
-            ensure!(!self.is_idle(active).await?, "the standby has taken over before this fault: {what}");
-            Ok(())
-        })
-        .await?;
+        let is_second_active = active_address(&self.environment, self.parameters).await? == self.second;
+        let expects_second = active.address() == self.second;
+        ensure!(is_second_active == expects_second, "the standby has taken over before this fault: {what}");
         self.record.fault(what).await?;
         Ok(Stage { what, long, began: self.now().await? })
     }
@@ -288,11 +289,6 @@ impl Stages<'_> {
             Ok(())
         })
         .await
-    }
-
-    async fn is_idle(&self, judger: &PrivateJudger) -> anyhow::Result<bool> {
-        let metrics = self.client.text(&format!("http://{}/metrics", judger.address())).await?;
-        Ok(metrics.contains("held_jobs{state=\"running\"} 0\n"))
     }
 
     async fn now(&self) -> anyhow::Result<f64> {
