@@ -7,6 +7,7 @@ use judge_relay_store::reports::selection::Selection;
 use serde_json::json;
 
 use super::{import_file, outcome, warnings};
+use crate::harness::command::json_of;
 use crate::harness::database::TestDatabase;
 use crate::harness::engine::PATIENCE;
 use crate::harness::problems::{upload_by_command, upload_pairs};
@@ -102,6 +103,25 @@ async fn an_update_succeeds_although_the_search_index_fails() {
 
     database.execute("alter table submission_search drop constraint rejects_all").await;
     while index::step(&database.pool).await.unwrap() {}
+    assert_eq!(database.rows("select language from submission_search").await, ["cpp"]);
+}
+
+#[tokio::test]
+async fn an_update_that_stops_indexes_the_rows_that_it_has_changed() {
+    let database = TestDatabase::fresh().await;
+    upload_pairs(&database.pool, TENANT, "p", &[("1", "1")]).await;
+    import_file(&database.stores.database_url, &row(1, "p", "python", "print(1)"), &[]);
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let with_unclosed_quote = "id,user,problem,verdict,created_at,language,code\n\
+                               1,ann,p,WA,1700000000,cpp,int main() {}\n\
+                               2,\"bob,p,WA,1700000000,cpp,int main() {}\n\
+                               3,cy,p,WA,1700000000,cpp,int main() {}\n\
+                               4,five\",p,WA,1700000000,cpp,int main() {}\n";
+    std::fs::write(&file, with_unclosed_quote).unwrap();
+
+    let (report, _) =
+        json_of(&database, &["submissions", "import", "--json", "--update", file.path().to_str().unwrap()]);
+    assert!(report["error"].is_string() && report["updated"] == 1, "{report}");
     assert_eq!(database.rows("select language from submission_search").await, ["cpp"]);
 }
 

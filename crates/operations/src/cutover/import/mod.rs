@@ -119,8 +119,17 @@ impl Import<'_> {
             options.keep_submissions_days.map_or(keep_days, i32::from),
         );
         report.live_without_external_id = imports::has_live_without_external_id(self.pool, self.run.tenant).await?;
+        let earlier_changes = index::QueueEnd::now(self.pool).await?;
         let mut uncounted = None;
         let ended = self.batches(&mut reader, &mut refused, &policy, &mut report, &mut uncounted).await;
+        // Until the index catches up, filters go by the language of a source that was replaced. The rows are stored, so
+        // an error doesn't fail the import.
+        if !options.dry_run
+            && report.counts.updated > 0
+            && let Err(error) = index::catch_up_since(self.pool, earlier_changes).await
+        {
+            log::error!("filters may miss the imported rows until the service indexes them: {error}");
+        }
         report.error = ended.err().map(|error| format!("{error:#}"));
         report.notes = reader.notes();
         report.run = (!options.dry_run && report.counts.imported > 0).then_some(self.run.id);
@@ -143,7 +152,6 @@ impl Import<'_> {
         let sources =
             SourceReader { options: &self.options.sources, offered: LanguageNames::read(self.pool).await?, site };
         let mut problems = UploadedProblems::default();
-        let earlier_changes = index::QueueEnd::now(self.pool).await?;
         loop {
             // A plain import finds the rows of earlier batches in the database, and needs no memory for them.
             if !self.options.dry_run && !self.options.update {
@@ -170,18 +178,7 @@ impl Import<'_> {
                 summed = written;
             }
             if is_end {
-                self.record_end(report).await?;
-                // Until the index catches up, filters go by the language of a source that was replaced. The rows are
-                // stored, so an error doesn't fail the import.
-                if written > 0
-                    && report.counts.updated > 0
-                    && let Err(error) = index::catch_up_since(self.pool, earlier_changes).await
-                {
-                    log::error!(
-                        "the rows are imported, but filters may miss them until the service indexes them: {error}"
-                    );
-                }
-                return Ok(());
+                return Ok(self.record_end(report).await?);
             }
         }
     }

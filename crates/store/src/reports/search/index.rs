@@ -61,7 +61,8 @@ impl QueueEnd {
     }
 }
 
-/// Indexes the changes that were queued between `start` and now. An older backlog is left to SearchIndexer.
+/// Takes steps until the changes that were queued between `start` and now are indexed. Newer changes go first, and
+/// what remains of an older backlog is left to SearchIndexer.
 pub async fn catch_up_since(pool: &Pool, start: QueueEnd) -> StoreResult<()> {
     let end = QueueEnd::now(pool).await?;
     loop {
