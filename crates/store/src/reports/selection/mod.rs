@@ -231,6 +231,6 @@ pub(crate) async fn missed_by_batch(
     let mut connection = pool.get().await?;
     let ids: Vec<Uuid> = statement.load(&mut connection).await?;
     let count = i64::try_from(ids.len()).unwrap_or(i64::MAX);
-    let is_exact = count <= COUNTED_MAX && pages::scan_end(&mut connection, tenant, &selection, range).await?.is_none();
+    let is_exact = preview::is_exact(&mut connection, tenant, &selection, range, count).await?;
     Ok((Count { count, is_exact }, ids))
 }

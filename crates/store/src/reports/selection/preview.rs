@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::pages::{page, scan_end, with_open_ids};
+use super::windows::Range;
 use super::{Scan, Selection};
 use crate::db::sql::{Sql, row, sql, sql_file};
 use crate::delivery::{lifecycle, replaced_imports};
@@ -132,7 +133,7 @@ pub(super) async fn count_groups(
     );
     let by: Vec<Group> = statement.load(connection).await?;
     let count: i64 = by.iter().map(|group| group.count).sum();
-    if count <= COUNTED_MAX && scan_end(connection, tenant, &selection, range).await?.is_none() {
+    if is_exact(connection, tenant, &selection, range, count).await? {
         return Ok((Count { count, is_exact: true }, by));
     }
     if selection.has_lookups() {
@@ -143,6 +144,17 @@ pub(super) async fn count_groups(
     let plan: Vec<String> = statement.load(connection).await?;
     let estimate = plan.as_slice().first().and_then(|line| rows_of(line)).unwrap_or(0);
     Ok((Count { count: estimate.max(count), is_exact: false }, by))
+}
+
+/// Whether the `count` that a [`Scan::Newest`] has found is exact: neither the count nor the scan has reached its limit.
+pub(super) async fn is_exact(
+    connection: &mut AsyncPgConnection,
+    tenant: &str,
+    selection: &Selection,
+    range: Range,
+    count: i64,
+) -> StoreResult<bool> {
+    Ok(count <= COUNTED_MAX && scan_end(connection, tenant, selection, range).await?.is_none())
 }
 
 pub(super) async fn count_without_request(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<i64> {
