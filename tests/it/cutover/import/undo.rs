@@ -66,6 +66,20 @@ async fn it_restores_the_state_before_the_run_so_that_a_corrected_file_can_follo
 }
 
 #[tokio::test]
+async fn it_leaves_an_older_backlog_of_the_search_index() {
+    let database = TestDatabase::fresh().await;
+    let report = import(&database, "0,ann,p,,AC,1700000000\n", &[]);
+    while search::index::step(&database.pool).await.unwrap() {}
+    let rows: String = (1..=3_000).map(|id| format!("{id},bob,p,,AC,1700000000\n")).collect();
+    import(&database, &rows, &[]);
+
+    assert_eq!(undo(&database, &report, &["--confirm"]).0["removed"], 1);
+    assert_eq!(database.row("select count(*) from submission_search where user_id = 'ann'").await, "0");
+    let indexed: usize = database.row("select count(*) from submission_search").await.parse().unwrap();
+    assert!(indexed < 1_500, "{indexed} submissions were indexed");
+}
+
+#[tokio::test]
 async fn it_is_refused_if_a_submission_has_changed_or_expired() {
     let database = TestDatabase::fresh().await;
     let now = database.row("select now()").await;

@@ -53,10 +53,13 @@ pub struct Removed {
     deltas: Vec<Uuid>,
     /// Kind and id of the names that may be unused now.
     names: BTreeSet<(String, String)>,
+    /// Where the queue of the search index ended before the undo.
+    earlier_changes: index::QueueEnd,
 }
 
 /// Removes the submissions that a run has added, unless one has changed or expired, and writes the audit log. A dry run only checks.
 pub async fn undo(pool: &Pool, tenant: &str, run: Uuid, by: &str, dry_run: bool) -> StoreResult<Answered<Removed>> {
+    let earlier_changes = index::QueueEnd::now(pool).await?;
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
@@ -65,7 +68,7 @@ pub async fn undo(pool: &Pool, tenant: &str, run: Uuid, by: &str, dry_run: bool)
             let sources: Vec<String> = statement.load(connection).await?;
             let Some(source) = sources.into_iter().next() else { return Ok(Answered::Missing) };
             let (ids, refusal) = lock(connection, run).await?;
-            let mut removed = Removed { count: ids.len(), ..Removed::default() };
+            let mut removed = Removed { count: ids.len(), earlier_changes, ..Removed::default() };
             if !dry_run {
                 if refusal.is_none() {
                     remove(connection, run, &ids, &mut removed).await?;
@@ -123,7 +126,7 @@ pub async fn clean_up(pool: &Pool, tenant: &str, removed: &Removed) -> StoreResu
         }
         counters::sum(pool, counters::SUM_VERDICTS_MAX).await?;
     }
-    while index::step(pool).await? {}
+    index::catch_up_since(pool, removed.earlier_changes).await?;
     let (kinds, ids): (Vec<&str>, Vec<&str>) = removed.names.iter().map(|(kind, id)| (&**kind, &**id)).unzip();
     let statement = sql_file!("remove_unused.sql", tenant, kinds, ids);
     statement.execute(&mut pool.get().await?).await?;

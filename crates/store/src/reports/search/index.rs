@@ -52,7 +52,7 @@ pub async fn step(pool: &Pool) -> StoreResult<bool> {
 }
 
 /// The end of the queue at one moment. Changes that are queued later come after it.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct QueueEnd(i64);
 
 impl QueueEnd {
