@@ -128,7 +128,10 @@ impl Import<'_> {
             && report.counts.updated > 0
             && let Err(error) = index::catch_up_since(self.pool, earlier_changes).await
         {
-            log::error!("filters may miss the imported rows until the service indexes them: {error}");
+            log::error!(
+                "the rows are stored, but the search index wasn't updated: {error}. Filters may miss these rows until \
+                 the service has indexed them, which it does while it's running"
+            );
         }
         report.error = ended.err().map(|error| format!("{error:#}"));
         report.notes = reader.notes();
