@@ -268,15 +268,10 @@ impl HandIn<'_> {
             let driver = problem.driver_files(&result.language);
             verdicts::explain(&mut result, &report, driver);
         }
-        // Also if the student is disqualified, or these tries would count once the student is reinstated.
-        if result.verdict.is_some() {
-            if start.is_rival {
-                standing.is_excluded |=
-                    exclude(session, receipt.id, "only compared with the main file of its hand-in").await?;
-            } else if start.has_stray_source(&result) {
-                standing.is_excluded |=
-                    exclude(session, receipt.id, "a try with a stray source of its hand-in").await?;
-            }
+        // Only the verdict reveals a stray source. It's a compile error, so it earns nothing until it's excluded. Do so
+        // even if the student is disqualified, or it would count once the student is reinstated.
+        if !start.is_rival && start.has_stray_source(&result) {
+            standing.is_excluded |= exclude(session, receipt.id, "a try with a stray source of its hand-in").await?;
         }
         start.tries[index].progress = tries::Progress::Ended(Box::new(result));
         self.standings.push(standing);

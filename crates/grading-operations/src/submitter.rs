@@ -70,7 +70,7 @@ impl<'a> Submitter<'a> {
     }
 
     async fn store(&self, program: &Program, body: String, is_rival: bool) -> Outcome<Receipt> {
-        // A rival's submission gets excluded. If the file becomes the main file, it needs one that counts.
+        // A rival's submission is excluded. If the file becomes the main file, it needs one that counts.
         let key = if is_rival { key_of(&format!("rival {body}")) } else { key_of(&body) };
         let new = read_submission(&with_name(body, program.name.as_deref()), &key, &self.lanes)?;
         if let Some(warning) = self.languages.warning(&new.request) {
@@ -80,7 +80,11 @@ impl<'a> Submitter<'a> {
             if self.run.is_erased(&program.user).await? {
                 return Err(OperationError::NotNow(Skip::Erased.to_string()));
             }
-            submit::submit(self.run.session, &new).await
+            if is_rival {
+                submit::submit_excluded(self.run.session, &new, "only compared with the main file of its hand-in").await
+            } else {
+                submit::submit(self.run.session, &new).await
+            }
         };
         operate_again(submit_unless_erased).await
     }

@@ -189,11 +189,18 @@ pub async fn submit(pool: &Pool, tenant: &str, items: &[NewSubmission]) -> Store
 
 /// Like [`submit`], with a tenant for each item.
 pub async fn submit_all(pool: &Pool, items: &[(&str, &NewSubmission)]) -> StoreResult<Vec<Submitted>> {
-    let mut connection = pool.get().await?;
-    let ready = with_versions(&mut connection, items).await?;
+    submit_in(&mut *pool.get().await?, items).await
+}
+
+/// Like [`submit_all`], on a connection that may be in a transaction.
+pub(crate) async fn submit_in(
+    connection: &mut AsyncPgConnection,
+    items: &[(&str, &NewSubmission)],
+) -> StoreResult<Vec<Submitted>> {
+    let ready = with_versions(connection, items).await?;
     let storable: Vec<(&str, &NewSubmission)> =
         items.iter().zip(&ready).filter_map(|((tenant, _), item)| Some((*tenant, item.as_deref().ok()?))).collect();
-    let mut stored = store(&mut connection, &storable).await?.into_iter();
+    let mut stored = store(connection, &storable).await?.into_iter();
     Ok(ready.into_iter().filter_map(|item| item.err().or_else(|| stored.next())).collect())
 }
 

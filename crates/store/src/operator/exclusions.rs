@@ -11,6 +11,7 @@ use judge_relay_protocol::submission::operator::{self, CommandRefusal, Exclusion
 use crate::audit::{self, Action, Answered, DONE};
 use crate::db::sql::sql;
 use crate::delivery::lifecycle::{self, LockedSubmission};
+use crate::delivery::submissions::{self, NewSubmission, Submitted};
 use crate::delivery::transitions::{self, Exclude};
 use crate::reports::selection::{Accepted, EXCLUDED};
 use crate::{Pool, StoreResult};
@@ -76,6 +77,29 @@ pub struct ExclusionOrder<'a> {
 pub async fn change(pool: &Pool, ids: &[SubmissionId], asked: &ExclusionOrder<'_>) -> StoreResult<Vec<Answered<()>>> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| change_in(connection, ids, asked).await).await
+}
+
+/// Stores a submission that must not count, and excludes it in the same transaction. If its key is known, the earlier
+/// submission stays as it is, because an operator may have included it.
+pub async fn submit_excluded(
+    pool: &Pool,
+    tenant: &str,
+    new: &NewSubmission,
+    by: &str,
+    reason: &str,
+) -> StoreResult<Vec<Submitted>> {
+    let target = &new.id.to_string();
+    let order = ExclusionOrder { change: ExclusionChange::Exclude, tenant, by, reason: Some(reason), target };
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let submitted = submissions::submit_in(connection, &[(tenant, new)]).await?;
+            if submitted == [Submitted::New] {
+                change_in(connection, &[new.id], &order).await?;
+            }
+            Ok(submitted)
+        })
+        .await
 }
 
 /// Whether it was ever excluded or included after it had finished. Each such change takes a generation number that,

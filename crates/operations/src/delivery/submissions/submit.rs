@@ -2,7 +2,9 @@
 
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::heng::request::Warning;
+use judge_relay_store::StoreResult;
 use judge_relay_store::delivery::submissions::{self, Mode, NewSubmission, Submitted};
+use judge_relay_store::operator::exclusions;
 use serde::Serialize;
 
 use super::short_form;
@@ -21,9 +23,22 @@ pub struct Receipt {
 
 /// Stores a validated submission unless its key is known. A retry with the same value returns the same receipt.
 pub async fn submit(session: Session<'_>, new: &NewSubmission) -> Outcome<Receipt> {
+    store(session, new, submissions::submit(session.pool, session.tenant, std::slice::from_ref(new))).await
+}
+
+/// Like [`submit`], but a new submission is excluded from the start, with this reason.
+pub async fn submit_excluded(session: Session<'_>, new: &NewSubmission, reason: &str) -> Outcome<Receipt> {
+    store(session, new, exclusions::submit_excluded(session.pool, session.tenant, new, session.by, reason)).await
+}
+
+async fn store(
+    session: Session<'_>,
+    new: &NewSubmission,
+    write: impl Future<Output = StoreResult<Vec<Submitted>>>,
+) -> Outcome<Receipt> {
     let mut warnings = new.warnings.clone();
     warnings.extend(session.store(LanguageNames::read(session.pool)).await?.warning(&new.request));
-    let stored = session.store(submissions::submit(session.pool, session.tenant, std::slice::from_ref(new))).await?;
+    let stored = session.store(write).await?;
     let receipt = |id, mode| Ok(Receipt { id, replayed: id != new.id, mode, warnings });
     let invalid = |problem| Err(OperationError::Invalid(vec![problem]));
     let (key, refuse) = (&new.idempotency_key, |why| Err(OperationError::NotNow(why)));
