@@ -1039,6 +1039,22 @@ CREATE TABLE uncounted_submissions (
     CONSTRAINT uncounted_submissions_pkey PRIMARY KEY (id)
 ) WITH (autovacuum_vacuum_scale_factor=0.02, autovacuum_vacuum_threshold=5000);
 
+CREATE TABLE unfinished_user_changes (
+    id uuid NOT NULL,
+    kind text COLLATE "C" NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    user_id text COLLATE "C" NOT NULL,
+    contest_id text COLLATE "C" NOT NULL,
+    course_id text COLLATE "C" NOT NULL,
+    created_by text COLLATE "C" NOT NULL,
+    created_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    lease_until timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    done_from uuid,
+    CONSTRAINT unfinished_user_changes_pkey PRIMARY KEY (id),
+    CONSTRAINT unfinished_user_changes_kind_check CHECK (kind = ANY (ARRAY['disqualify'::text, 'reinstate'::text, 'erase'::text]))
+);
+CREATE UNIQUE INDEX unfinished_user_changes_subject ON unfinished_user_changes USING btree (tenant, user_id, contest_id, course_id, (kind = 'erase'::text));
+
 CREATE TABLE user_stats (
     tenant text COLLATE "C" NOT NULL,
     user_id text COLLATE "C" NOT NULL,

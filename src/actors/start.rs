@@ -37,6 +37,7 @@ use super::operator::health_reporter::HealthReporter;
 use super::operator::rejudge_runner::RejudgeRunner;
 use super::operator::steward::Steward;
 use super::operator::storage_monitor::StorageMonitor;
+use super::operator::user_change_finisher::UserChangeFinisher;
 use super::operator::verification_runner::VerificationRunner;
 use super::periodic::{self, Periodic, PeriodicActor};
 use super::recovery::heartbeat::Heartbeat;
@@ -115,6 +116,7 @@ pub(crate) fn all(
     let indexer = starter.periodic(&relay, SearchIndexer::new)?;
     starter.periodic(&relay, RejudgeRunner::new)?;
     starter.periodic(&relay, VerificationRunner::new)?;
+    starter.periodic(&relay, UserChangeFinisher)?;
     let sweeper = starter.periodic(&relay, RetentionSweeper)?;
     starter.periodic(&relay, EventTrimmer)?;
     starter.periodic(&relay, StreamEraser::new)?;

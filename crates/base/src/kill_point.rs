@@ -41,6 +41,8 @@ pub enum KillPoint {
     OwnAppended,
     /// An archive file is verified, and its rows are still queued.
     Archived,
+    /// A step of a disqualification, reinstatement or erasure is committed, and not recorded.
+    UserChanging,
 }
 
 impl KillPoint {
@@ -90,6 +92,7 @@ impl KillPoint {
             KillPoint::OwnRead => ("own-read", "after own events are logged, before XADD"),
             KillPoint::OwnAppended => ("own-appended", "after the XADD of own events"),
             KillPoint::Archived => ("archived", "after an archive file is written, before its rows are deleted"),
+            KillPoint::UserChanging => ("user-changing", "after a step of a change to a user, before its record"),
         }
     }
 
@@ -129,7 +132,8 @@ mod armed {
 
     pub(super) fn read(setting: &str) -> Option<(KillPoint, AtomicU64)> {
         let (name, passing) = setting.split_once(':')?;
-        let point = KillPoint::ALL.into_iter().chain(KillPoint::OF_OWN_EVENTS).find(|point| point.names().0 == name)?;
+        let mut points = KillPoint::ALL.into_iter().chain(KillPoint::OF_OWN_EVENTS).chain([KillPoint::UserChanging]);
+        let point = points.find(|point| point.names().0 == name)?;
         let passing: u64 = passing.parse().ok()?;
         (passing > 0).then(|| (point, AtomicU64::new(passing)))
     }

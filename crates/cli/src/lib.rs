@@ -107,6 +107,8 @@ pub enum OperatorCommand {
     /// List the disqualified users.
     Disqualifications(disqualifications::ListArguments),
     /// Erase a user's submissions, results, counters and name.
+    ///
+    /// You can't stop an erasure once it has begun. If you interrupt the command, the service finishes it.
     Erase(erase::Arguments),
     /// Migrate a site from another pipeline: shadow, compare, go live or roll back.
     Cutover(cutover::Arguments),

@@ -587,6 +587,7 @@ pub const TABLES: &[&str] = &[
     "submissions",
     "sweeps",
     "uncounted_submissions",
+    "unfinished_user_changes",
     "user_stats",
     "verifications",
     "version_changes",

@@ -6,4 +6,5 @@ pub mod health_reporter;
 pub mod rejudge_runner;
 pub mod steward;
 pub mod storage_monitor;
+pub mod user_change_finisher;
 pub mod verification_runner;

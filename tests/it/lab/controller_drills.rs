@@ -133,3 +133,11 @@ fn a_single_submission_recovers_from_silent() {
 fn a_single_submission_recovers_from_failing() {
     short("recovery", "failing", 1);
 }
+
+#[cfg(feature = "kill-points")]
+#[test]
+#[ignore = "slow"]
+fn a_change_to_a_user_is_finished_after_its_command_and_a_replica_die() {
+    let (_, faults) = clean(&["user-changes", "--short", "--count", "1100"]);
+    assert_eq!(faults.len(), 6, "{faults:?}");
+}

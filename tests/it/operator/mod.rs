@@ -7,3 +7,4 @@ mod habits;
 mod redrive;
 mod rejudge;
 mod same_rules;
+mod user_changes;

@@ -66,6 +66,7 @@ async fn advance_without_redis(database: &TestDatabase, user: UserInScope<'_>) -
 }
 
 pub(super) async fn erase(database: &TestDatabase, user: UserInScope<'_>) {
+    erasure::begin(&database.pool, user, "ann").await.unwrap();
     advance(database, user).await;
     replicas_work(database).await;
     assert_eq!(advance_without_redis(database, user).await, Step::Finished);
@@ -110,7 +111,8 @@ async fn no_table_is_forgotten() {
         chosen_submissions.submission_id chosen_submissions.user_id imported_submissions.submission_id
         judge_attempts.submission_id judge_requests.submission_id rejudge_keys.submission_id results.submission_id
         scope_user_stats.user_id submission_changes.submission_ids submission_search.submission_id
-        submission_search.user_id submissions.user_id user_stats.user_id disqualifications.user_id";
+        submission_search.user_id submissions.user_id user_stats.user_id disqualifications.user_id
+        unfinished_user_changes.user_id";
     const WITHOUT_USER: &str = "
         erased_submissions.submission_id event_log_held.submission_id event_replay_items.submission_id
         missing_submissions.submission_id rejudge_items.submission_id";
@@ -154,6 +156,8 @@ async fn no_table_keeps_the_user() {
          values ('{TENANT}', 'cs1', '', 'problem', '{MARK}', '{judged}', now(), now(), false);
          insert into hand_ins values ('{TENANT}', 'cs1', '', 'problem', '{MARK}', null, now());
          insert into disqualifications values (gen_random_uuid(), '{TENANT}', '{MARK}', '', 'cs1', null, 'ann');
+         insert into unfinished_user_changes
+         values (gen_random_uuid(), 'disqualify', '{TENANT}', '{MARK}', '', 'cs1', 'ann');
          insert into rejudge_keys (tenant, idempotency_key, submission_id, body_hash)
          values ('{TENANT}', '{MARK}', '{judged}', '');
          insert into outbox_repairs (id, event_id, repaired_by, payload_before, payload_after)

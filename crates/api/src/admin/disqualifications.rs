@@ -18,7 +18,8 @@ page! {
 }
 
 /// Disqualifies a user everywhere or in one contest or course. This excludes the user's submissions, including any that
-/// arrive later. If the request fails, resend it.
+/// arrive later. If the request fails, resend it. Once the disqualification is listed, the service finishes excluding
+/// the submissions even if you don't.
 #[utoipa::path(
     post, path = "/v1/admin/users:disqualify", tag = "operators",
     request_body(content = ChangeDisqualification),
@@ -33,7 +34,8 @@ pub async fn disqualify_user(call: Call<Operate>, body: web::Payload) -> Reply {
 }
 
 /// Lifts a disqualification. The submissions that it excluded count again, unless they're also excluded for another
-/// reason. If the request fails, resend it.
+/// reason. If the request fails, resend it. Once the disqualification is no longer listed, the service finishes including
+/// the submissions even if you don't, and after that a resent request returns 404.
 #[utoipa::path(
     post, path = "/v1/admin/users:reinstate", tag = "operators",
     request_body(content = ChangeDisqualification),

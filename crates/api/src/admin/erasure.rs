@@ -6,8 +6,8 @@ use judge_relay_operations::upkeep::erasure::{self, EraseUser, Erasure};
 use super::known_tenant;
 use crate::call::{Call, ManageTokens, Reply};
 
-/// Erases a user's submissions, results, counters and name. Each request does about 10 seconds of work, so resend it
-/// until the erasure has finished.
+/// Erases a user's submissions, results, counters and name. Each request does about 10 seconds of work, and the service
+/// does the rest by itself. To wait until the erasure has finished, resend the request.
 #[utoipa::path(
     post, path = "/v1/admin/users:erase", tag = "operators",
     request_body(content = EraseUser),

@@ -225,6 +225,14 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
             "增加槽位无济于事。请为评测机提供更快的网络，并检查其 CPU。请确认沙箱中有 `sha256sum`，且其缓存能容纳所有在用的测试数据。这不会拖慢文件较小的任务。",
         ],
         ComparisonWaiting => ["比较“{}”已等待决定 {}", "请查看差异，然后应用或放弃。在此之前仍以旧结果为准。"],
+        ExclusionsUnfinished => [
+            "撤销或恢复用户 {} 的资格已持续 {}，仍未完成",
+            "完成之前，该用户的成绩可能不正确，服务会持续重试。请确认有副本在运行，并在其日志中查看 UserChangeFinisher 的错误。",
+        ],
+        ErasureUnfinished => [
+            "{} 发起的删除用户操作已持续 {}，仍未完成",
+            "服务会持续重试。请确认有副本在运行、隔离区为空，且该用户无法再提交，然后在副本的日志中查看 UserChangeFinisher 的错误。",
+        ],
         CutoverInFuture => ["在 {} 之前，新提交都只做影子评测。", "如果不符合计划，请检查切换规则中的时间和时区。"],
         WebhookFailing => [
             "Webhook 端点 {} 持续失败；等待中的事件：{}",

@@ -56,7 +56,7 @@ labels! {
     EraseTypeId "To confirm, type the user's ID: {}" "请输入用户编号以确认：{}"
     EraseFoundNothing "There's nothing to erase for this ID" "此编号没有可删除的数据"
     EraseSimilarUsers "These IDs may belong to the same person, but they won't be erased:" "以下编号可能属于同一个人，但不会被删除："
-    EraseIsRunning "Erasing. Keep this page open until it finishes." "正在删除，完成前请勿关闭页面。"
+    EraseIsRunning "Erasing. The erasure continues if you close this page." "正在删除。即使关闭页面，删除也会继续。"
     EraseIsFinished "The user has been erased." "用户数据已删除。"
     EraseIsFinishedIn "The user has been erased from {}." "{} 中的该用户数据已删除。"
     EraseLeavesOthers "The user's data outside this course or contest isn't erased. Submissions that remain: {}"

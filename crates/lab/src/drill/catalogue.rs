@@ -275,6 +275,7 @@ pub const DRILLS: &[Drill] = &[
     scenarios::BROKEN_JUDGERS,
     scenarios::RECOVERY,
     scenarios::SMALL_REDIS,
+    scenarios::USER_CHANGES,
     super::own_events::DRILL,
     super::cutover::DRILL,
     super::real_programs::DRILL,

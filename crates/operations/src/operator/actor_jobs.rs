@@ -29,6 +29,7 @@ texts! {
     Steward "Runs operators' commands, such as a restart, on this replica's actors."
     RejudgeRunner "Works through bulk rejudges and event replays."
     VerificationRunner "Verifies a problem by judging its model solutions."
+    UserChangeFinisher "Finishes the disqualifications, reinstatements and erasures whose callers have stopped."
     HealthReporter "Checks that PostgreSQL and Redis accept writes and raises a notice if they don't."
     CallbackProber "Tests whether `BASE_URL` leads to this service."
     GaugeCollector "Reads the sizes of the queues for the metrics."
@@ -85,6 +86,7 @@ impl ActorJob {
             Self::Steward
             | Self::RejudgeRunner
             | Self::VerificationRunner
+            | Self::UserChangeFinisher
             | Self::HealthReporter
             | Self::CallbackProber
             | Self::GaugeCollector

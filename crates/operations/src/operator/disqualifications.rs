@@ -1,9 +1,11 @@
-//! Disqualifies and reinstates a user. Repeating an interrupted command completes it.
+//! Disqualifies and reinstates a user. UserChangeFinisher completes an interrupted command.
 
-use judge_relay_store::operator::disqualifications::{self as store, Subject};
+use judge_relay_store::operator::disqualifications as store;
+use judge_relay_store::operator::user_changes::{UserChange, UserInScope};
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::user_changes::{self, Next, Worker};
 use crate::common::command::{Input, Validation};
 use crate::{OperationError, Outcome, Session, command};
 
@@ -36,8 +38,8 @@ pub struct DisqualificationAnswer {
 }
 
 impl ChangeDisqualification {
-    fn subject<'a>(&'a self, tenant: &'a str) -> Subject<'a> {
-        Subject {
+    fn subject<'a>(&'a self, tenant: &'a str) -> UserInScope<'a> {
+        UserInScope {
             tenant,
             user_id: &self.user_id,
             contest_id: self.contest_id.as_deref(),
@@ -65,8 +67,9 @@ pub async fn disqualify(session: Session<'_>, input: Input<ChangeDisqualificatio
         let found = session.store(store::preview(session.pool, subject)).await?;
         return Ok(DisqualificationAnswer { dry_run: true, existed: found.is_stored, submissions: found.to_exclude });
     }
-    let is_new = session.store(store::add(session.pool, subject, command.reason.as_deref(), session.by)).await?;
-    Ok(DisqualificationAnswer { dry_run: false, existed: !is_new, submissions: follow(session, subject).await? })
+    let (is_new, change) =
+        session.store(store::add(session.pool, subject, command.reason.as_deref(), session.by)).await?;
+    Ok(DisqualificationAnswer { dry_run: false, existed: !is_new, submissions: follow(session, change).await? })
 }
 
 /// Lifts one disqualification, and includes the submissions that nothing else excludes.
@@ -77,9 +80,9 @@ pub async fn reinstate(session: Session<'_>, input: Input<ChangeDisqualification
         let found = session.store(store::preview(session.pool, subject)).await?;
         DisqualificationAnswer { dry_run: true, existed: found.is_stored, submissions: found.to_include }
     } else {
-        let existed =
+        let (existed, change) =
             session.store(store::remove(session.pool, subject, command.reason.as_deref(), session.by)).await?;
-        DisqualificationAnswer { dry_run: false, existed, submissions: follow(session, subject).await? }
+        DisqualificationAnswer { dry_run: false, existed, submissions: follow(session, change).await? }
     };
     if answer.existed || answer.submissions > 0 {
         Ok(answer)
@@ -89,14 +92,12 @@ pub async fn reinstate(session: Session<'_>, input: Input<ChangeDisqualification
 }
 
 /// Returns the number of submissions that have changed.
-async fn follow(session: Session<'_>, subject: Subject<'_>) -> Outcome<i64> {
+async fn follow(session: Session<'_>, mut change: UserChange) -> Outcome<i64> {
     let mut changed = 0;
-    let mut before = None;
     loop {
-        let step = session.store(store::follow(session.pool, subject, before)).await?;
-        changed += step.changed;
-        before = step.next;
-        if before.is_none() {
+        let (next, count) = session.store(user_changes::step(session.pool, &mut change, Worker::Caller)).await?;
+        changed += count;
+        if next == Next::Finished {
             return Ok(i64::try_from(changed).unwrap_or(i64::MAX));
         }
     }

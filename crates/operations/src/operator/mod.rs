@@ -9,3 +9,4 @@ pub mod rejudge_batches;
 pub mod rejudge_items;
 pub mod submissions;
 pub mod tokens;
+pub mod user_changes;

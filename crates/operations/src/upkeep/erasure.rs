@@ -1,8 +1,9 @@
-//! Erases a user of a tenant, a contest or a course. A call works for some seconds; the caller repeats it.
+//! Erases a user of a tenant, a contest or a course. A call works for some seconds. The caller repeats it, or else
+//! UserChangeFinisher takes over.
 
 use std::time::Duration;
 
-use judge_relay_store::upkeep::erasure::{self, Remaining, ScopeCounts, Step, UserInScope};
+use judge_relay_store::upkeep::erasure::{self, Remaining, ScopeCounts, UserInScope};
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
 use utoipa::ToSchema;
@@ -10,6 +11,7 @@ use utoipa::ToSchema;
 use super::similar_users;
 pub use super::similar_users::SimilarUser;
 use crate::common::command::{Input, Validation};
+use crate::operator::user_changes::{self, Next, Worker};
 use crate::{OperationError, Outcome, Session, command};
 
 /// Some gateways cut a request after 15 s.
@@ -42,7 +44,8 @@ command! {
 /// The progress of an erasure. The counts show what's still stored.
 #[derive(Clone, Debug, Default, Serialize, ToSchema)]
 pub struct Erasure {
-    /// Whether everything has been erased. Resend the request until this is true. It's always false in a dry run.
+    /// Whether everything has been erased. If not, the service finishes the erasure by itself, and you can resend the
+    /// request to wait for that. It's always false in a dry run.
     pub finished: bool,
     /// Whether anything was stored under this ID, in the contest or course, when the request arrived. If it's false for
     /// your first request, either the user was already erased or an ID is wrong.
@@ -134,16 +137,18 @@ pub async fn erase(session: Session<'_>, input: Input<EraseUser>) -> Outcome<Era
 
 async fn work(session: Session<'_>, user: UserInScope<'_>) -> Outcome<Erasure> {
     let deadline = Instant::now() + WORK_FOR;
+    let mut change = session.store(erasure::begin(session.pool, user, session.by)).await?;
     let mut deleted = 0;
     loop {
-        let step = session.store(erasure::step(session.pool, user, session.by)).await?;
-        match step {
-            Step::Finished => return Ok(Erasure { finished: true, deleted, ..Erasure::default() }),
-            Step::Progress { deleted: more } => deleted += more,
-            Step::Waiting => sleep(POLL).await,
+        let (next, count) = session.store(user_changes::step(session.pool, &mut change, Worker::Caller)).await?;
+        deleted += count;
+        match next {
+            Next::Finished => return Ok(Erasure { finished: true, deleted, ..Erasure::default() }),
+            Next::Continue => {}
+            Next::Wait => sleep(POLL).await,
         }
         if Instant::now() >= deadline {
-            let warning = (step == Step::Waiting).then(|| WAITING.to_owned());
+            let warning = (next == Next::Wait).then(|| WAITING.to_owned());
             return Ok(Erasure { deleted, warning, ..unfinished(session, user).await? });
         }
     }

@@ -1,8 +1,9 @@
 //! Disqualifications: a user's submissions are excluded, including those that arrive later.
 //!
-//! A row is added or removed first. After that commit, [`follow`] updates the submissions that exist, and
-//! `add_submissions()` marks new ones. The intake takes no lock for this, so a submission that commits concurrently can
-//! escape both. Its verdict can't: that reads the disqualifications again, under the submission's lock.
+//! A row is added or removed first, in one transaction with its [`UserChange`]. After that commit, [`follow`] updates
+//! the submissions that exist. An import excludes its rows in its own transaction, and `add_submissions()` marks new
+//! submissions. The intake takes no lock for this, so a submission that commits concurrently can escape both. Its
+//! verdict can't: that reads the disqualifications again, under the submission's lock.
 //!
 //! A lock would make submissions and disqualifications wait for each other, and a submission that escapes doesn't count
 //! before its verdict anyway.
@@ -17,31 +18,14 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::cancel::TOGETHER_MAX;
+use super::user_changes::{self, ChangeKind, UserChange, UserInScope};
 use crate::audit::{self, Action, DONE};
 use crate::db::sql::{Sql, row, sql};
 use crate::delivery::lifecycle;
 use crate::delivery::transitions::{self, Exclude};
 use crate::{Pool, StoreResult};
 
-/// Who is disqualified, and where. At most one of contest and course is set; without both, it is the whole tenant.
-#[derive(Clone, Copy, Debug)]
-pub struct Subject<'a> {
-    pub tenant: &'a str,
-    pub user_id: &'a str,
-    pub contest_id: Option<&'a str>,
-    pub course_id: Option<&'a str>,
-}
-
-impl<'a> Subject<'a> {
-    /// The values of the columns `contest_id` and `course_id`.
-    fn scope_columns(self) -> Sql<'a> {
-        sql!(
-            "coalesce({contest_id}::text, ''), coalesce({course_id}::text, '')",
-            contest_id = self.contest_id,
-            course_id = self.course_id
-        )
-    }
-
+impl<'a> UserInScope<'a> {
     /// Condition on `disqualifications`.
     fn is_its_row(self) -> Sql<'a> {
         sql!(
@@ -111,7 +95,7 @@ row! {
     }
 }
 
-pub async fn preview(pool: &Pool, subject: Subject<'_>) -> StoreResult<Preview> {
+pub async fn preview(pool: &Pool, subject: UserInScope<'_>) -> StoreResult<Preview> {
     let statement = sql!(
         "select
              exists (select from disqualifications where {is_its_row}) as is_stored,
@@ -128,8 +112,13 @@ pub async fn preview(pool: &Pool, subject: Subject<'_>) -> StoreResult<Preview> 
     Ok(statement.get_result(&mut pool.get().await?).await?)
 }
 
-/// Returns false if it existed already. Call [`follow`] afterward in either case.
-pub async fn add(pool: &Pool, subject: Subject<'_>, reason: Option<&str>, by: &str) -> StoreResult<bool> {
+/// Returns whether it's new, and the change that has to be finished in either case.
+pub async fn add(
+    pool: &Pool,
+    subject: UserInScope<'_>,
+    reason: Option<&str>,
+    by: &str,
+) -> StoreResult<(bool, UserChange)> {
     let statement = sql!(
         "insert into disqualifications (id, tenant, user_id, contest_id, course_id, reason, created_by)
          values ({id}, {tenant}, {user_id}, {scope}, {reason}, {by}) on conflict do nothing",
@@ -140,23 +129,34 @@ pub async fn add(pool: &Pool, subject: Subject<'_>, reason: Option<&str>, by: &s
         reason,
         by
     );
-    write(pool, statement, &action("user.disqualify", subject, reason, by)).await
+    write(pool, statement, ChangeKind::Disqualify, subject, &action("user.disqualify", subject, reason, by)).await
 }
 
-/// Returns false if it didn't exist. Call [`follow`] afterward in either case.
-pub async fn remove(pool: &Pool, subject: Subject<'_>, reason: Option<&str>, by: &str) -> StoreResult<bool> {
+/// Returns whether it existed, and the change that has to be finished in either case.
+pub async fn remove(
+    pool: &Pool,
+    subject: UserInScope<'_>,
+    reason: Option<&str>,
+    by: &str,
+) -> StoreResult<(bool, UserChange)> {
     let statement = sql!("delete from disqualifications where {is_its_row}", is_its_row = subject.is_its_row());
-    write(pool, statement, &action("user.reinstate", subject, reason, by)).await
+    write(pool, statement, ChangeKind::Reinstate, subject, &action("user.reinstate", subject, reason, by)).await
 }
 
-fn action<'a>(name: &'static str, subject: Subject<'a>, reason: Option<&str>, by: &'a str) -> Action<'a> {
-    let Subject { tenant, user_id, contest_id, course_id } = subject;
+fn action<'a>(name: &'static str, subject: UserInScope<'a>, reason: Option<&str>, by: &'a str) -> Action<'a> {
+    let UserInScope { tenant, user_id, contest_id, course_id } = subject;
     let details = json!({"tenant": tenant, "contest_id": contest_id, "course_id": course_id, "reason": reason});
     Action { actor: by, action: name, target: user_id, outcome: DONE, details }
 }
 
 /// Returns whether the statement has changed a row, and records the action if so.
-async fn write(pool: &Pool, statement: Sql<'_>, action: &Action<'_>) -> StoreResult<bool> {
+async fn write(
+    pool: &Pool,
+    statement: Sql<'_>,
+    kind: ChangeKind,
+    subject: UserInScope<'_>,
+    action: &Action<'_>,
+) -> StoreResult<(bool, UserChange)> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
@@ -164,7 +164,7 @@ async fn write(pool: &Pool, statement: Sql<'_>, action: &Action<'_>) -> StoreRes
             if has_changed {
                 audit::record(connection, action).await?;
             }
-            Ok(has_changed)
+            Ok((has_changed, user_changes::begin(connection, kind, subject, action.actor).await?))
         })
         .await
 }
@@ -182,7 +182,7 @@ pub struct Followed {
 ///
 /// It also locks those that seem to agree already, because a verdict that is being written may have read the
 /// disqualifications before they changed.
-pub async fn follow(pool: &Pool, subject: Subject<'_>, before: Option<Uuid>) -> StoreResult<Followed> {
+pub async fn follow(pool: &Pool, subject: UserInScope<'_>, before: Option<Uuid>) -> StoreResult<Followed> {
     let page = sql!(
         "select s.id from submissions s where {covers} and s.id < {before} order by s.id desc limit {limit}",
         covers = subject.covers(),
@@ -190,49 +190,54 @@ pub async fn follow(pool: &Pool, subject: Subject<'_>, before: Option<Uuid>) -> 
         limit = i64::try_from(TOGETHER_MAX).unwrap_or(i64::MAX)
     );
     let mut connection = pool.get().await?;
+    if before.is_none() {
+        // An import that has read the earlier disqualifications must commit first, or the pages would miss its rows.
+        lock(subject.tenant).execute(&mut connection).await?;
+    }
     let ids: Vec<Uuid> = page.load(&mut connection).await?;
-    let changed = follow_these(&mut connection, subject.tenant, &ids).await?;
+    let changed =
+        connection.transaction(async |connection| follow_these(connection, subject.tenant, &ids).await).await?;
     Ok(Followed { changed, next: ids.get(TOGETHER_MAX - 1).copied() })
 }
 
-/// Excludes what an import has stored for disqualified users. Call it after the import's commit.
+/// An import holds this lock from reading the disqualifications until its commit. No verdict would correct its rows.
+fn lock(tenant: &str) -> Sql<'_> {
+    sql!("select pg_advisory_xact_lock(hashtextextended('judge-relay disqualifications ' || {tenant}, 0))", tenant)
+}
+
+/// Excludes those of these submissions whose users are disqualified. Call it in the transaction that imports them.
 pub(crate) async fn exclude_imported(
     connection: &mut AsyncPgConnection,
     tenant: &str,
-    external_ids: &[&str],
+    ids: &[Uuid],
 ) -> StoreResult<()> {
+    lock(tenant).execute(connection).await?;
     let covered = sql!(
-        "select s.id from unnest({external_ids}::text[]) as item (external_id)
-         cross join lateral (
-             select * from submissions where tenant = {tenant} and external_id = item.external_id offset 0) s
-         where exists (select from disqualifications where tenant = {tenant})
-             and s.excluded_at is null and {is_user_disqualified}",
+        "select s.id from unnest({ids}::uuid[]) as item (id)
+         cross join lateral (select * from submissions where id = item.id offset 0) s
+         where exists (select from disqualifications where tenant = {tenant}) and {is_user_disqualified}",
         tenant,
-        external_ids = external_ids.to_vec(),
+        ids,
         is_user_disqualified = lifecycle::is_user_disqualified()
     );
     let ids: Vec<Uuid> = covered.load(connection).await?;
     follow_these(connection, tenant, &ids).await.map(drop)
 }
 
-/// Returns how many it has changed.
+/// Returns how many it has changed. Call it in a transaction.
 async fn follow_these(connection: &mut AsyncPgConnection, tenant: &str, ids: &[Uuid]) -> StoreResult<usize> {
     if ids.is_empty() {
         return Ok(0);
     }
     let ids = Vec::from_iter(ids.iter().copied().map(SubmissionId));
-    connection
-        .transaction(async |connection| {
-            let found = lifecycle::lock(connection, tenant, &ids).await?;
-            let mut changes = Vec::new();
-            for (&id, row) in &found {
-                let to = follow_disqualification(row.exclusion, row.is_user_disqualified);
-                if to != row.exclusion {
-                    changes.push(Exclude { id, row, to });
-                }
-            }
-            transitions::set_excluded(connection, &changes, None).await?;
-            Ok(changes.len())
-        })
-        .await
+    let found = lifecycle::lock(connection, tenant, &ids).await?;
+    let mut changes = Vec::new();
+    for (&id, row) in &found {
+        let to = follow_disqualification(row.exclusion, row.is_user_disqualified);
+        if to != row.exclusion {
+            changes.push(Exclude { id, row, to });
+        }
+    }
+    transitions::set_excluded(connection, &changes, None).await?;
+    Ok(changes.len())
 }

@@ -43,6 +43,26 @@ async fn retry(site: &TestApp<ApiOnly>, sent: &Value, request: &str) -> Option<V
     by_http
 }
 
+#[tokio::test]
+async fn half_done_disqualifications_become_unfinished_changes() {
+    let migration = migrations::ALL.iter().find(|one| one.name.ends_with("unfinished_user_changes")).unwrap();
+    let database = migrated_until(&migration.version()).await;
+    let old_rows = "
+        insert into disqualifications (id, tenant, user_id, contest_id, course_id, created_by)
+        select gen_random_uuid(), 'default', unnest(array['half-out', 'out', 'elsewhere']), 'final', '', 'ann';
+        insert into submissions
+            (id, tenant, idempotency_key, user_id, problem_id, contest_id, lane, is_disqualified, excluded_at)
+        select gen_random_uuid(), 'default', gen_random_uuid(), user_id, 'p', contest_id, 'default', is_out,
+            case when is_out then now() end
+        from (values ('half-out', 'final', true), ('half-out', 'final', false), ('out', 'final', true),
+                     ('elsewhere', null, false), ('half-in', 'final', true), ('half-in', 'final', true),
+                     ('in', 'final', false)) given (user_id, contest_id, is_out)";
+    database.execute(old_rows).await;
+    migrations::run(&database.stores.database_url).await.unwrap();
+    let due = "select kind, user_id from unfinished_user_changes where lease_until <= now() order by 1";
+    assert_eq!(database.rows(due).await, ["disqualify half-out", "reinstate half-in"]);
+}
+
 /// Some of these submissions have been moved to another lane by a rejudge.
 #[actix::test]
 async fn old_idempotency_keys_stay_valid() {

@@ -31,7 +31,7 @@ impl TestDatabase {
         first
     }
 
-    pub(super) async fn accept(&self, id: SubmissionId) {
+    pub async fn accept(&self, id: SubmissionId) {
         self.apply(&[finish(&self.accepted(id).await, "Accepted")]).await;
     }
 }

@@ -55,6 +55,8 @@ fn whom_to_ask(context: &PageContext, advice: Text) -> Option<L> {
             | C::LanguageUnknown
             | C::Quarantine
             | C::ComparisonWaiting
+            | C::ExclusionsUnfinished
+            | C::ErasureUnfinished
             | C::OlderReplica
             | C::CheckerFailing
             | C::SystemErrors

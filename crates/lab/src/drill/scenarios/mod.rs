@@ -6,6 +6,7 @@ mod failures;
 mod held_jobs;
 mod priority;
 mod small_redis;
+mod user_changes;
 
 use std::time::{Duration, SystemTime};
 
@@ -17,6 +18,7 @@ pub(super) use self::context::body;
 use self::failures::{Delay, Loss, Outage};
 use self::priority::Backlog;
 use self::small_redis::Consumers;
+use self::user_changes::Change;
 use super::catalogue::{Drill, Kind, Size};
 use super::environment::DrillEnvironment;
 use super::fault::Plan;
@@ -43,6 +45,7 @@ enum Scenario {
     },
     Recovery(Outage),
     SmallRedis(Consumers),
+    UserChange(Change),
 }
 
 /// One run of a scenario.
@@ -195,6 +198,22 @@ pub(super) const SMALL_REDIS: Drill = drill(
     ],
 );
 
+pub(super) const USER_CHANGES: Drill = Drill {
+    dies_at_points: true,
+    ..drill(
+        "user-changes",
+        "a disqualification, reinstatement or erasure that has reached only some of a user's submissions",
+        "The command is killed after its first step, and so is the replica that takes over. The change must be \
+         finished although nobody reruns the command.",
+        5_000,
+        &[
+            variant("disqualify", 2, Scenario::UserChange(Change::Disqualify)),
+            variant("reinstate", 2, Scenario::UserChange(Change::Reinstate)),
+            variant("erase", 2, Scenario::UserChange(Change::Erase)),
+        ],
+    )
+};
+
 /// Runs the requested variants one after another, and adds their reports up.
 pub(super) async fn run(variants: &[Variant], parameters: &DrillParameters<'_>) -> anyhow::Result<DrillReport> {
     let is_requested = |variant: &&Variant| parameters.variant.is_none_or(|name| name == variant.name);
@@ -257,6 +276,7 @@ async fn play(scenario: Scenario, baseline: f64, context: &Context<'_>) -> anyho
         Scenario::BrokenJudgers { broken, problems } => failures::broken_judgers(context, broken, problems).await,
         Scenario::Recovery(outage) => failures::recovery(context, outage).await,
         Scenario::SmallRedis(consumers) => small_redis::play(context, consumers).await,
+        Scenario::UserChange(change) => user_changes::play(context, change).await,
     }
 }
 
@@ -273,7 +293,7 @@ fn plan(variant: &Variant, is_short: bool) -> Plan {
         Scenario::Lost(_) if is_short => quick_losses.to_vec(),
         Scenario::Recovery(_) => quick_losses.to_vec(),
         Scenario::SmallRedis(_) => vec![("JUDGE_RELAY_DEDUP_TTL_MS", small_redis::DEDUP_TTL_MS)],
-        Scenario::Priority(_) | Scenario::Slow(_) | Scenario::Lost(_) => Vec::new(),
+        Scenario::Priority(_) | Scenario::Slow(_) | Scenario::Lost(_) | Scenario::UserChange(_) => Vec::new(),
     };
     if variant.has_observer_key {
         variables.push(("HENG_OBSERVER_AK", Config::OBSERVER_ACCESS_KEY));
@@ -282,7 +302,10 @@ fn plan(variant: &Variant, is_short: bool) -> Plan {
     let variables = variables.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
     let breaks = match variant.scenario {
         // Checkers of several problems that fail while nothing else is judged look like broken workers.
-        Scenario::Priority(_) | Scenario::Unlimited(_) | Scenario::BrokenChecker { problems: 1 } => None,
+        Scenario::Priority(_)
+        | Scenario::Unlimited(_)
+        | Scenario::BrokenChecker { problems: 1 }
+        | Scenario::UserChange(_) => None,
         Scenario::SmallRedis(_) => Some(Part::Redis),
         _ => Some(Part::Judge),
     };

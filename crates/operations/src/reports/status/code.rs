@@ -79,6 +79,8 @@ named_enum! {
         BacklogOld = "backlog_old",
         LinkFull = "link_full",
         ComparisonWaiting = "comparison_waiting",
+        ExclusionsUnfinished = "exclusions_unfinished",
+        ErasureUnfinished = "erasure_unfinished",
         CutoverInFuture = "cutover_in_future",
         WebhookFailing = "webhook_failing",
         WebhookDisabled = "webhook_disabled",
@@ -221,7 +223,7 @@ impl NoticeCode {
             LanePaused => note(Lane, &[]),
             BacklogOld if is_severe => urgent(Lane, &[]),
             BacklogOld | LinkFull => note(Many, &[]),
-            ComparisonWaiting => note(Few, &[]),
+            ComparisonWaiting | ExclusionsUnfinished | ErasureUnfinished => note(Few, &[]),
             CutoverInFuture => note(Nobody, &[]),
             // Consumers of events
             WebhookFailing => urgent(Many, &[WebhookPaused, WebhookParked, ConsumerLag]),

@@ -344,6 +344,16 @@ impl NoticeCode {
                 "The comparison “{}” has been waiting {} for a decision",
                 "Review the differences, then apply or discard them. Until you do, the old verdicts still count.",
             ],
+            ExclusionsUnfinished => [
+                "Disqualifying or reinstating the user {} has been unfinished for {}",
+                "The user's results may be wrong until it finishes, and the service keeps retrying it. Make sure that a \
+                 replica is running, and check its log for errors from UserChangeFinisher.",
+            ],
+            ErasureUnfinished => [
+                "An erasure that {} started has been unfinished for {}",
+                "The service keeps retrying it. Make sure that a replica is running, the quarantine is empty and the user \
+                 can't submit anymore. Then check the replica's log for errors from UserChangeFinisher.",
+            ],
             CutoverInFuture => [
                 "Until {}, new submissions are only judged as shadows.",
                 "If that's not what you intended, check the time and time zone in the cutover rule.",

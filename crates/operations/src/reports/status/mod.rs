@@ -35,6 +35,7 @@ use judge_relay_store::events::webhooks::endpoints::{self, WebhookEndpoint};
 use judge_relay_store::operator::dead_letters::{self, DeadLetterFilter, Group, TenantScope};
 use judge_relay_store::operator::rejudge_batches::undecided::{self, Undecided};
 use judge_relay_store::operator::tokens::{self as stored_tokens, ExpiringToken};
+use judge_relay_store::operator::user_changes::{self, ChangeKind, UserChange};
 use judge_relay_store::reports::stalls::{self as stored_stalls, Stalls};
 use judge_relay_store::{Pool, StoreResult, cutover};
 use serde::Serialize;
@@ -80,6 +81,8 @@ pub struct Facts {
     tokens: Vec<ExpiringToken>,
     #[serde(skip)]
     comparisons: Vec<Undecided>,
+    #[serde(skip)]
+    stuck_changes: Vec<UserChange>,
     #[serde(skip)]
     live_from: Option<DateTime<Utc>>,
     /// Of all tenants; `controller` has only the reader's.
@@ -134,6 +137,7 @@ impl Facts {
             webhooks: endpoints::list(pool, Some(whose.tenant)).await?,
             tokens: stored_tokens::expiring(pool, Some(whose.tenant)).await?,
             comparisons: undecided::list(pool, whose.tenant).await?,
+            stuck_changes: user_changes::stuck(pool, whose.tenant).await?,
             live_from: cutover::rule(pool, whose.tenant).await?.live_from,
             all_failed_checkers,
             of_other_tenants: Vec::new(),
@@ -283,6 +287,16 @@ impl Facts {
             let more = if self.quarantined >= QUARANTINE_COUNTED { "+" } else { "" };
             let values = [Argument::Verbatim(format!("{}{more}", self.quarantined))];
             found.push(Notice::new(C::Quarantine, values).on("quarantine"));
+        }
+        for change in &self.stuck_changes {
+            // People copy the status to places that an erasure doesn't reach, so it doesn't name that user.
+            let (code, name) = if change.kind == ChangeKind::Erase {
+                (C::ErasureUnfinished, &change.created_by)
+            } else {
+                (C::ExclusionsUnfinished, &change.user_id)
+            };
+            let values = [Argument::verbatim(name), Argument::span(self.now - change.created_at)];
+            found.push(Notice::new(code, values).on("actors"));
         }
         for batch in &self.comparisons {
             let name = Argument::verbatim(&batch.name);

@@ -143,6 +143,7 @@ pub async fn import(
                 for missed in writes.iter().filter(|write| !written.contains(&write.id)) {
                     decisions[missed.place] = RowDecision::Refuse(RowRefusal::Overtaken);
                 }
+                disqualifications::exclude_imported(connection, tenant, &Vec::from_iter(written)).await?;
                 if let Some(action) = action {
                     audit::record(connection, action).await?;
                 }
@@ -156,7 +157,6 @@ pub async fn import(
     // Also for unchanged rows, so that a rerun completes an import that was killed here.
     let external_ids = column(items, |item| &*item.external_id);
     replaced_imports::replace_overtaken(&mut connection, tenant, &external_ids).await?;
-    disqualifications::exclude_imported(&mut connection, tenant, &external_ids).await?;
     Ok(decisions)
 }
 

@@ -1,8 +1,8 @@
 //! Erases a user in small steps: cancel, exclude, delete the submissions and blank their events, and delete what
 //! outlives them.
 //!
-//! Nothing records the progress. Each step finds the next work in the tables, so an erasure continues after a crash,
-//! and also undoes what a rejudge starts meanwhile.
+//! [`begin`] records that the erasure is unfinished, but nothing records its progress. Each step finds the next work in
+//! the tables, so an erasure continues after a crash, and also undoes what a rejudge starts meanwhile.
 //!
 //! Submissions are deleted once their cancellations and exclusions are in the event log, along with their idempotency
 //! keys, dead letters and import records. Blanked copies of those events replace the user's entries in the Redis
@@ -27,6 +27,8 @@ use crate::db::sql::{Sql, row, sql, sql_file};
 use crate::delivery::{controller, counters};
 use crate::operator::cancel::{self, TOGETHER_MAX};
 use crate::operator::exclusions::{self, ExclusionChange, ExclusionOrder};
+pub use crate::operator::user_changes::UserInScope;
+use crate::operator::user_changes::{self, ChangeKind, UserChange};
 use crate::reports::search::index;
 use crate::{Pool, StoreResult};
 
@@ -41,15 +43,6 @@ const JUDGER_RETRY_SECONDS: i32 = 20;
 const HENG_RETRY_SECONDS: i32 = 80;
 /// Stands for the user in the audit log.
 const TARGET: &str = "the erasure of a user";
-
-/// Whose data is erased. At most one of contest and course is set; without both, it is the whole tenant.
-#[derive(Clone, Copy, Debug)]
-pub struct UserInScope<'a> {
-    pub tenant: &'a str,
-    pub user_id: &'a str,
-    pub contest_id: Option<&'a str>,
-    pub course_id: Option<&'a str>,
-}
 
 impl<'a> UserInScope<'a> {
     fn tenants(self) -> Vec<String> {
@@ -193,6 +186,11 @@ pub enum Step {
     Waiting,
     /// Nothing is left.
     Finished,
+}
+
+/// Stores the erasure as unfinished. Call it before the first step.
+pub async fn begin(pool: &Pool, user: UserInScope<'_>, by: &str) -> StoreResult<UserChange> {
+    user_changes::begin(&mut *pool.get().await?, ChangeKind::Erase, user, by).await
 }
 
 /// Takes the next step, and records in the audit log what it has changed.
@@ -339,7 +337,17 @@ async fn delete_leftovers(connection: &mut AsyncPgConnection, user: UserInScope<
     if count > 0 {
         record(connection, user, by, "results and counters", count).await?;
     }
-    Ok(if has_deltas { Step::Progress { deleted: 0 } } else { Step::Finished })
+    if has_deltas {
+        return Ok(Step::Progress { deleted: 0 });
+    }
+    // These rows hold the user's ID, and they have nothing left to change. One of them is this erasure's own.
+    let delete_changes = sql!(
+        "delete from unfinished_user_changes where {of_user} and {in_scope}",
+        of_user = user.of_user(),
+        in_scope = user.in_scope()
+    );
+    delete_changes.execute(connection).await?;
+    Ok(Step::Finished)
 }
 
 async fn record(

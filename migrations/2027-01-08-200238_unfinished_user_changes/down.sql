@@ -1,0 +1,1 @@
+drop table unfinished_user_changes;
