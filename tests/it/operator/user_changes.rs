@@ -64,7 +64,7 @@ async fn pass(relay: &TestApp<ByHand>) -> anyhow::Result<Progress> {
 /// Lets the leases expire, and runs the actor until nothing is due.
 async fn take_over(relay: &TestApp<ByHand>) {
     relay.database.execute(EXPIRE_LEASES).await;
-    while pass(relay).await.unwrap() != Progress::Idle {}
+    until_equal("the loop iteration", Progress::Idle, async || pass(relay).await.unwrap()).await;
 }
 
 #[actix::test]
