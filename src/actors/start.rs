@@ -33,6 +33,7 @@ use super::events::own_event_publisher::OwnEventPublisher;
 use super::events::webhook_sender::WebhookSender;
 use super::operator::callback_prober::CallbackProber;
 use super::operator::gauge_collector::GaugeCollector;
+use super::operator::grading_reviewer::GradingReviewer;
 use super::operator::health_reporter::HealthReporter;
 use super::operator::rejudge_runner::RejudgeRunner;
 use super::operator::steward::Steward;
@@ -117,6 +118,7 @@ pub(crate) fn all(
     starter.periodic(&relay, RejudgeRunner::new)?;
     starter.periodic(&relay, VerificationRunner::new)?;
     starter.periodic(&relay, UserChangeFinisher)?;
+    starter.periodic(&relay, GradingReviewer)?;
     let sweeper = starter.periodic(&relay, RetentionSweeper)?;
     starter.periodic(&relay, EventTrimmer)?;
     starter.periodic(&relay, StreamEraser::new)?;

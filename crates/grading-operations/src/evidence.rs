@@ -37,17 +37,19 @@ pub(super) async fn read(
             verified.with_derived_limit.contains(&trial.path) && trial.time_ms > Some(real_limit_ms.into());
         models.push(judged(session, definition, trial, is_too_slow.then_some(real_limit_ms)).await?);
     }
-    models.extend(verified.missing.into_iter().filter(|one| one.expected == Label::Accepted).map(unjudged));
+    let has_no_stand_in = |one: &WaitingSolution| !verified.trials.iter().any(|trial| trial.path == one.path);
+    let missing = verified.missing.into_iter().filter(|one| one.expected == Label::Accepted && has_no_stand_in(one));
+    models.extend(missing.map(unjudged));
     let with_driver = |language: &str| Some((language.to_owned(), driver_of(definition, language)?.to_owned()));
     let drivers: BTreeMap<String, String> = languages().into_iter().filter_map(with_driver).collect();
     // The accepted languages only serve to prove a driver, and finding them scans the problem's history.
     let accepted = if drivers.is_empty() {
         Vec::new()
     } else {
-        again(async || standings::passed_languages(pool, tenant, &version.problem_id, version.id).await).await?
+        again(async || standings::passed_languages(pool, tenant, &version.problem_id).await).await?
     };
     let filter = key.result_filter();
-    let students = again(async || standings::count_students(pool, tenant, &filter, version.id).await).await?;
+    let students = again(async || standings::count_students(pool, tenant, &filter).await).await?;
     Ok(Evidence {
         case_names: definition.cases.clone(),
         drivers,

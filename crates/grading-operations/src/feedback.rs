@@ -149,7 +149,7 @@ impl Writer<'_> {
         }
         let points = one.score.filter(|_| outcome.grade.is_ok());
         let points = points.map(|points| format!("points of this file: {}\n", rounded(points))).unwrap_or_default();
-        if may_be_drivers_fault(one, self.evidence) {
+        if (one.is_verdict_kept || outcome.hand_in.is_outdated) && may_be_drivers_fault(one, self.evidence) {
             points + text_of_verdict(name).as_str()
         } else {
             points + verdict
@@ -159,7 +159,5 @@ impl Writer<'_> {
 
 /// Whether an older driver, whose errors can't be told from the student's, may have kept the program from compiling.
 fn may_be_drivers_fault(one: &Graded, evidence: &Evidence) -> bool {
-    one.is_verdict_kept
-        && evidence.drivers.contains_key(&one.language)
-        && one.verdict.as_deref() == Some("compile_error")
+    evidence.drivers.contains_key(&one.language) && one.verdict.as_deref() == Some("compile_error")
 }

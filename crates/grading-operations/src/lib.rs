@@ -37,6 +37,7 @@ use judge_relay_operations::{Outcome, Session};
 pub use judge_relay_package::Input;
 use judge_relay_store::StoreResult;
 use judge_relay_store::audit::{self, Action, DONE};
+use judge_relay_store::problems::scales;
 use serde_json::json;
 
 pub use self::doubted_cases::DoubtedCase;
@@ -97,12 +98,16 @@ pub async fn grade(
     Ok(Some(Report { doubted_cases, ..report }))
 }
 
-/// The audit log gets its entry before the first submission, because a grading may be stopped at any time.
+/// The audit log gets its entry before the first submission, because a grading may be stopped at any time. The
+/// course gets the problem's current points then too.
 async fn record(run: &Run<'_>, hand_ins: usize) -> StoreResult<()> {
     let Session { pool, tenant, by, .. } = run.session;
     let template = &run.options.template;
     let details =
         json!({ "tenant": tenant, "count": hand_ins, "course": template.course, "contest": template.contest });
     let action = Action { actor: by, action: "problem.grade", target: &template.problem, outcome: DONE, details };
-    audit::record(&mut *pool.get().await?, &action).await
+    let mut connection = pool.get().await?;
+    audit::record(&mut connection, &action).await?;
+    let (contest, course) = (template.contest.as_deref(), template.course.as_deref());
+    scales::move_to_current(&mut connection, tenant, Some(&template.problem), contest, course).await
 }

@@ -37,7 +37,7 @@ pub(super) async fn confirm(
     // The next download may be the wrong week's.
     missing.remove(&Condition::SomeoneEarns);
     if let Some(version_id) = version_id {
-        again(async || confirmations::add(session.pool, key, version_id, &missing).await).await?;
+        again(async || confirmations::add(session.pool, session.tenant, key, version_id, &missing).await).await?;
     }
     evidence.confirmed.extend(missing);
     Ok(())

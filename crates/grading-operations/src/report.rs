@@ -34,7 +34,7 @@ use super::proof;
 use super::run::Run;
 use super::snapshot::{Context, Judged, Snapshot};
 use super::store::submissions::{CountedSubmission, counted_submissions};
-use super::stored::{keeping, reading};
+use super::stored::{keeping, review};
 
 /// Its paths may be in a temporary folder. [`Report::shown`] gives those that the teacher knows.
 pub struct Report {
@@ -131,7 +131,7 @@ impl Report {
         let outcomes = &Vec::from_iter(hand_ins.into_iter().map(|one| HandInOutcome::decide(one, assignment)));
         let covers = &feedback::covers(run.session, &download, graded, doubts).await?;
         keeping::store(run, layout, outcomes, &batch, covers, version_id).await?;
-        reading::update_marks(run.session, &run.key, version_id, &evidence).await?;
+        review::run(run.session, &run.key).await?;
         let results = results::whole(run.session, &run.filter).await?;
 
         let grades = Vec::from_iter(outcomes.iter().filter_map(|outcome| outcome.grade.as_ref().ok().copied()));

@@ -16,7 +16,8 @@ use super::options::{Observer, Progress};
 /// What the recent verifications of a version have found. One can end before it has judged every solution.
 #[derive(Default)]
 pub(super) struct Verified {
-    /// The newest trial with a verdict for each solution.
+    /// The newest trial with a verdict for each solution. While any is missing, those of the last verified version
+    /// with the same fingerprint stand in, so that editing a solution only withdraws the proof if it then fails.
     pub trials: Vec<Trial>,
     /// The paths of those that ran with a derived time limit, which isn't the one that students get.
     pub with_derived_limit: BTreeSet<String>,
@@ -43,6 +44,11 @@ pub(super) struct Verifier<'a> {
 impl<'a> Verifier<'a> {
     pub fn new(session: Session<'a>, limits: &Limits, observer: Observer<'a>) -> Verifier<'a> {
         Verifier { session, observer, wait: limits.verification_wait, started_for: None, refusal: None, deadline: None }
+    }
+
+    /// It then only waits for a verification of this version that's already running.
+    pub fn without_starting(self, version: &Version) -> Verifier<'a> {
+        Verifier { started_for: Some(version.id), ..self }
     }
 
     /// VerificationRunner continues the verification while the class is being judged.
@@ -88,19 +94,43 @@ impl<'a> Verifier<'a> {
     }
 }
 
+/// What's known now. It starts a verification if one is needed, unless one has just ended without finding out.
+pub(super) async fn so_far(session: Session<'_>, version: &Version) -> Outcome<Verified> {
+    let mut verifier = Verifier::new(session, &Limits::COMMAND, &|_| ());
+    if again(async || verifications::has_just_ended(session.pool, version.id).await).await? {
+        verifier = verifier.without_starting(version);
+    }
+    verifier.ensure(version).await
+}
+
 impl Verified {
-    async fn read(session: Session<'_>, version: &Version) -> Outcome<Verified> {
-        let recent = recent(session, version).await?;
-        let mut verified = Verified::default();
-        let mut judged = BTreeSet::new();
-        for verification in &recent {
-            for trial in verification.solutions.iter().filter(|one| one.verdict.is_some() && judged.insert(&one.path)) {
-                verified.trials.push(trial.clone());
-                verified.with_derived_limit.extend(verification.derives_time_limit.then(|| trial.path.clone()));
+    /// Adds the verdicts of the solutions that don't have one yet.
+    fn add_trials(&mut self, verifications: &[Verification]) {
+        for verification in verifications {
+            for trial in verification.solutions.iter().filter(|one| one.verdict.is_some()) {
+                if !self.trials.iter().any(|known| known.path == trial.path) {
+                    self.trials.push(trial.clone());
+                    self.with_derived_limit.extend(verification.derives_time_limit.then(|| trial.path.clone()));
+                }
             }
         }
+    }
+
+    async fn read(session: Session<'_>, version: &Version) -> Outcome<Verified> {
+        let pool = session.pool;
+        let recent = read_all(session, again(async || verifications::recent(pool, version.id).await).await?).await?;
+        let mut verified = Verified::default();
+        verified.add_trials(&recent);
         verified.missing = operate_again(async || verify::needed_for_grading(session, version).await).await?;
-        verified.missing.retain(|solution| !judged.contains(&solution.path));
+        verified.missing.retain(|solution| !verified.trials.iter().any(|trial| trial.path == solution.path));
+        if !verified.missing.is_empty() {
+            let ids = again(async || verifications::recent_of_equivalents(pool, version.id).await).await?;
+            let mut earlier = read_all(session, ids).await?;
+            earlier.retain(|one| one.solutions.iter().any(|trial| trial.verdict.is_some()));
+            let last = earlier.iter().map(|one| one.version).max();
+            earlier.retain(|one| Some(one.version) == last);
+            verified.add_trials(&earlier);
+        }
         verified.running = recent.iter().find(|one| will_judge_any(one, &verified.missing)).map(|one| one.id);
         if let Some(Verification { warnings, solutions, .. }) = recent.first() {
             let unjudged = solutions.iter().filter(|trial| trial.verdict.is_none());
@@ -116,10 +146,9 @@ fn will_judge_any(verification: &Verification, solutions: &[WaitingSolution]) ->
     !verification.finished && solutions.iter().any(is_waiting)
 }
 
-/// The newest comes first.
-async fn recent(session: Session<'_>, version: &Version) -> Outcome<Vec<Verification>> {
+async fn read_all(session: Session<'_>, ids: Vec<Uuid>) -> Outcome<Vec<Verification>> {
     let mut all = Vec::new();
-    for id in again(async || verifications::recent(session.pool, version.id).await).await? {
+    for id in ids {
         match operate_again(async || verify::read(session, id).await).await {
             Ok(verification) => all.push(verification),
             // A new verification has just replaced it, or a later release stored it.

@@ -2,6 +2,7 @@
 
 pub mod callback_prober;
 pub mod gauge_collector;
+pub mod grading_reviewer;
 pub mod health_reporter;
 pub mod rejudge_runner;
 pub mod steward;

@@ -55,6 +55,7 @@ wording! {
     Steward "对本进程的执行者执行操作员的命令，例如重启。"
     RejudgeRunner "逐步执行批量重判和事件重放。"
     VerificationRunner "通过评测参考解答来验证题目。"
+    GradingReviewer "在证据变化时，重新判定已保存评分中哪些成绩需要暂缓给出。"
     UserChangeFinisher "完成调用方已中断的撤销资格、恢复资格和删除用户操作。"
     HealthReporter "检查 PostgreSQL 和 Redis 能否写入，并在失败时发出提醒。"
     CallbackProber "检查 `BASE_URL` 是否指向本服务。"

@@ -95,9 +95,9 @@ labels! {
         "This becomes the problem's current version. Next, you'll rejudge the class to get the new grades."
         "它将成为题目的当前版本。接下来请重判全班作业，以得到新的成绩。"
     GradesAreOutdated
-        "Some hand-ins were judged with an older version of the problem, so they don't have a grade yet. Rejudging \
-         replaces this problem's verdicts in this course, except for any that you chose to keep in a comparison."
-        "部分评测结果来自题目的旧版本，不能给出成绩。\
+        "Some hand-ins were judged with an older version of the problem, so they can't go into a gradebook. \
+         Rejudging replaces this problem's verdicts in this course, except for any that you chose to keep in a comparison."
+        "部分评测结果来自题目的旧版本，不能填入成绩册。\
          重判会替换本课程中这道题的评测结果，但您在对比中保留的结果除外。"
     RejudgeAndGrade "Rejudge and grade again" "重判并重新评分"
     OpenRejudge "Compare first, in a new tab" "先在新标签页中对比"

@@ -10,12 +10,15 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::hand_ins::GradingKey;
+use super::reviews;
 
-/// Leaves out any condition that only a later release knows.
+/// Includes those for versions with the same fingerprint. Leaves out any condition that only a later release knows.
 pub async fn read(pool: &Pool, key: &GradingKey, version_id: Uuid) -> StoreResult<BTreeSet<Condition>> {
     let statement = sql!(
         "select condition from grading_confirmations
-         where (version_id, course_id, contest_id) = ({version_id}, {course_id}, {contest_id})",
+         where (course_id, contest_id) = ({course_id}, {contest_id}) and version_id = any(array(
+             select other.id from problem_versions this join problem_versions other using (tenant, problem_id, fingerprint)
+             where this.id = {version_id}))",
         version_id,
         course_id = key.course(),
         contest_id = key.contest()
@@ -25,14 +28,22 @@ pub async fn read(pool: &Pool, key: &GradingKey, version_id: Uuid) -> StoreResul
 }
 
 /// Does nothing if the version has just been deleted.
-pub async fn add(pool: &Pool, key: &GradingKey, version_id: Uuid, conditions: &BTreeSet<Condition>) -> StoreResult<()> {
+pub async fn add(
+    pool: &Pool,
+    tenant: &str,
+    key: &GradingKey,
+    version_id: Uuid,
+    conditions: &BTreeSet<Condition>,
+) -> StoreResult<()> {
     let statement = sql!(
-        "insert into grading_confirmations (version_id, course_id, contest_id, condition)
+        "with queued as ({queue})
+         insert into grading_confirmations (version_id, course_id, contest_id, condition)
          select v.id, {course_id}, {contest_id}, jsonb_array_elements({conditions}::text::jsonb)
          from (select id from problem_versions where id = {version_id} for key share) v
          on conflict do nothing",
         course_id = key.course(),
         contest_id = key.contest(),
+        queue = reviews::queue(tenant, key),
         conditions = json!(conditions).to_string(),
         version_id
     );

@@ -11,6 +11,8 @@ use serde_json::Value;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use super::reviews;
+
 /// What identifies a stored grading in its tenant.
 #[derive(Clone, Debug, Default)]
 pub struct GradingKey {
@@ -34,8 +36,8 @@ impl GradingKey {
         self.contest_id.as_deref().unwrap_or_default()
     }
 
-    /// Condition on `hand_ins` or `chosen_submissions`.
-    fn of_grading<'a>(&'a self, tenant: &'a str) -> Sql<'a> {
+    /// Condition on any table with a row for a grading or its students.
+    pub(super) fn of_grading<'a>(&'a self, tenant: &'a str) -> Sql<'a> {
         sql!(
             "(tenant, course_id, contest_id, problem_id) = ({tenant}, {course_id}, {contest_id}, {problem_id})",
             tenant,
@@ -96,17 +98,18 @@ row! {
         /// In millionths of a point.
         pub written_grades: Vec<i64>,
         pub earlier_scores: Value,
-        pub cleared_version: Option<Uuid>,
-        /// Whether the results mark its grade as withheld.
-        pub is_withheld: bool,
+        /// Whether its download is cleared for the current version.
+        pub is_cleared: bool,
+        /// The generation of the verdict that the last review has let give a grade.
+        pub released_generation: Option<i32>,
     }
 }
 
 /// The most recently graded come first.
 pub async fn read(pool: &Pool, tenant: &str, key: &GradingKey) -> StoreResult<Vec<StoredHandIn>> {
     let statement = sql!(
-        "select user_id, h.submission_id, graded_at, details, written_grades, earlier_scores, cleared_version,
-                is_withheld is true as is_withheld
+        "select user_id, h.submission_id, graded_at, details, written_grades, earlier_scores,
+                is_outdated(cleared_version, tenant, problem_id) is false as is_cleared, released_generation
          from hand_ins h left join chosen_submissions using (tenant, course_id, contest_id, problem_id, user_id)
          where {of_grading} order by graded_at desc, user_id",
         of_grading = key.of_grading(tenant)
@@ -117,9 +120,6 @@ pub async fn read(pool: &Pool, tenant: &str, key: &GradingKey) -> StoreResult<Ve
 pub struct NewHandIn {
     pub user_id: String,
     pub submission_id: Option<Uuid>,
-    pub is_withheld: bool,
-    /// An outdated verdict whose grade was withheld stays withheld.
-    pub is_outdated: bool,
     pub details: String,
 }
 
@@ -135,8 +135,7 @@ pub async fn store(
         "store_hand_ins.sql",
         user_ids = Vec::from_iter(hand_ins.iter().map(|one| one.user_id.as_str())),
         submission_ids = Vec::from_iter(hand_ins.iter().map(|one| one.submission_id)),
-        are_withheld = Vec::from_iter(hand_ins.iter().map(|one| one.is_withheld)),
-        are_outdated = Vec::from_iter(hand_ins.iter().map(|one| one.is_outdated)),
+        queue = reviews::queue(tenant, key),
         details = Vec::from_iter(hand_ins.iter().map(|one| one.details.as_str())),
         cleared_version,
         tenant,
@@ -148,30 +147,21 @@ pub async fn store(
     Ok(())
 }
 
-/// What a stored hand-in's current verdict means.
-pub struct Mark {
-    pub submission_id: Uuid,
-    pub graded_at: DateTime<Utc>,
-    pub is_withheld: bool,
-    /// Whether its download is cleared for the current version.
-    pub is_cleared: bool,
-}
-
-pub async fn mark(
+/// Clears the downloads of these submissions for a version.
+pub async fn clear(
     pool: &Pool,
     tenant: &str,
     key: &GradingKey,
-    version: Option<Uuid>,
-    marks: &[Mark],
+    version: Uuid,
+    submissions: &[Uuid],
 ) -> StoreResult<()> {
-    let statement = sql_file!(
-        "mark_hand_ins.sql",
-        submission_ids = Vec::from_iter(marks.iter().map(|one| one.submission_id)),
-        graded_ats = Vec::from_iter(marks.iter().map(|one| one.graded_at)),
-        are_withheld = Vec::from_iter(marks.iter().map(|one| one.is_withheld)),
-        are_cleared = Vec::from_iter(marks.iter().map(|one| one.is_cleared)),
+    let statement = sql!(
+        "with queued as ({queue})
+         update hand_ins set cleared_version = {version} where {of_grading} and submission_id = any({submissions})",
+        queue = reviews::queue(tenant, key),
         version,
-        of_grading = key.of_grading(tenant)
+        of_grading = key.of_grading(tenant),
+        submissions
     );
     statement.execute(&mut pool.get().await?).await?;
     Ok(())
@@ -197,6 +187,7 @@ pub async fn delete(pool: &Pool, tenant: &str, key: &GradingKey) -> StoreResult<
     let statement = sql!(
         "with stored as (delete from hand_ins where {of_grading} returning user_id),
               chosen as (delete from chosen_submissions where {of_grading} returning user_id),
+              forgotten as (delete from gradings where {of_grading}),
               confirmed as (
                   delete from grading_confirmations using problem_versions v where v.id = version_id and {of_grading}
               )

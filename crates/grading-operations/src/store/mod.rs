@@ -2,5 +2,6 @@
 
 pub mod confirmations;
 pub mod hand_ins;
+pub mod reviews;
 pub mod standings;
 pub mod submissions;

@@ -11,7 +11,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 named_enum! {
-    /// Whether a submission has the current version of its problem.
+    /// Whether an upload has outdated a submission's version of its problem.
     pub enum Age {
         Current = "current",
         /// It has an older one, but an operator has left it out when applying a comparison with the current one.
@@ -92,8 +92,8 @@ pub async fn checker_failures(pool: &Pool, id: Uuid, generation: i32) -> StoreRe
 }
 
 /// As the submissions name them.
-pub async fn passed_languages(pool: &Pool, tenant: &str, problem_id: &str, version: Uuid) -> StoreResult<Vec<String>> {
-    let statement = sql_file!("passed_languages.sql", tenant, problem_id, version);
+pub async fn passed_languages(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<Vec<String>> {
+    let statement = sql_file!("passed_languages.sql", tenant, problem_id);
     Ok(statement.load(&mut pool.get().await?).await?)
 }
 
@@ -104,14 +104,9 @@ row! {
     }
 }
 
-/// Counts the students of the filter's problem and scope who have a verdict from this version.
-pub async fn count_students(
-    pool: &Pool,
-    tenant: &str,
-    filter: &ResultFilter,
-    version: Uuid,
-) -> StoreResult<StudentCounts> {
+/// Counts the students of the filter's problem and scope who have a verdict that isn't outdated.
+pub async fn count_students(pool: &Pool, tenant: &str, filter: &ResultFilter) -> StoreResult<StudentCounts> {
     let statement =
-        sql_file!("students.sql", problem_id = &filter.problem_id, in_scope = filter.in_scope(tenant), version);
+        sql_file!("students.sql", problem_id = &filter.problem_id, in_scope = filter.in_scope(tenant), tenant);
     Ok(statement.get_result(&mut pool.get().await?).await?)
 }

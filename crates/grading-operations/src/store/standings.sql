@@ -1,16 +1,12 @@
--- Returns a `Standing` for each of the submissions `ids`. As in the results, the score of a verdict that was kept from
--- an older version is converted to the problem's current points.
+-- Returns a `Standing` for each of the submissions `ids`. As in the results, a score is converted to the points of its
+-- contest or course.
 
 select
     s.id, s.state, s.generation, s.verdict_judge_id, s.verdict,
-    case
-        when scale.goes_by_groups
-            then (best_by_groups(scale, array[s.score], array[s.max_score], array[s.group_scores])).score
-        else coalesce(round(s.score * scale.max_score / nullif(s.max_score, 0), 6), s.score)
-    end::float8 as score,
-    coalesce(scale.max_score, s.max_score)::float8 as max_score,
+    result.score::float8 as score,
+    result.max_score::float8 as max_score,
     s.excluded_at is not null as is_excluded,
-    age,
+    {age} as age,
     exists (
         select
         from rejudge_items i
@@ -22,6 +18,11 @@ cross join lateral (select * from submissions where id = wanted.id offset 0) s
 left join lateral (
     select problem_version from judge_requests where submission_id = s.id and generation = s.generation offset 0
 ) r on true
-cross join lateral ({age}) as standing (age)
-left join problem_scales scale
-    on (scale.tenant, scale.problem_id) = ({tenant}, s.problem_id) and age = 'kept' and s.score is not null
+left join lateral (
+    select scale
+    from problem_scales scale
+    where (tenant, problem_id, scope_id) = ({tenant}, s.problem_id, coalesce(s.contest_id, s.course_id, ''))
+        and scope_kind = case when s.contest_id is not null then 'contest' when s.course_id is not null then 'course' else 'all' end
+    offset 0
+) found on true
+cross join best_result(found.scale, array[s.score], array[s.max_score], array[s.group_scores]) result

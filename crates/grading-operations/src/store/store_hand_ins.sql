@@ -1,12 +1,12 @@
 -- Stores the hand-ins of a grading, and makes their submissions the ones that count in the results. The grades that
 -- we've written for a student stay. A hand-in whose submission has just been deleted is left out.
+--
+-- Another submission than before is withheld until the review that this queues.
 
 with given as (
     select
         unnest({user_ids}::text[]) as user_id,
         unnest({submission_ids}::uuid[]) as submission_id,
-        unnest({are_withheld}::boolean[]) as is_withheld,
-        unnest({are_outdated}::boolean[]) as is_outdated,
         unnest({details}::text[]) as details
 ),
 
@@ -15,6 +15,16 @@ existing as (
     from given
     left join lateral (select created_at from submissions where id = given.submission_id for key share) s on true
     where given.submission_id is null or s.created_at is not null
+),
+
+known as (
+    insert into gradings (tenant, course_id, contest_id, problem_id)
+    values ({tenant}, {course_id}, {contest_id}, {problem_id})
+    on conflict do nothing
+),
+
+queued as (
+    {queue}
 ),
 
 stored as (
@@ -32,17 +42,10 @@ stored as (
         cleared_version = excluded.cleared_version
 )
 
-insert into chosen_submissions
-    (tenant, course_id, contest_id, problem_id, user_id, submission_id, submitted_at, chosen_at, is_withheld)
+insert into chosen_submissions as earlier
+    (tenant, course_id, contest_id, problem_id, user_id, submission_id, submitted_at, chosen_at)
 select
-    {tenant}, {course_id}, {contest_id}, {problem_id}, user_id, submission_id, coalesce(created_at, graded_at), graded_at,
-    is_withheld or is_outdated and exists (
-        select
-        from chosen_submissions c
-        where (c.tenant, c.course_id, c.contest_id, c.problem_id, c.user_id, c.submission_id)
-                = ({tenant}, {course_id}, {contest_id}, {problem_id}, existing.user_id, existing.submission_id)
-            and c.is_withheld
-    )
+    {tenant}, {course_id}, {contest_id}, {problem_id}, user_id, submission_id, coalesce(created_at, graded_at), graded_at
 from existing
 -- This row never expires, so a student who has never had a submission doesn't get one.
 where submission_id is not null
@@ -54,4 +57,4 @@ set
     submission_id = excluded.submission_id,
     submitted_at = excluded.submitted_at,
     chosen_at = excluded.chosen_at,
-    is_withheld = excluded.is_withheld
+    released_generation = case when earlier.submission_id = excluded.submission_id then earlier.released_generation end

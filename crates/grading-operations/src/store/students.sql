@@ -1,4 +1,4 @@
--- Counts the students in a scope whom a version has judged, and those whom it has accepted.
+-- Counts the students in a scope who have a verdict that isn't outdated, and those of them who are accepted.
 
 select
     count(distinct s.user_id) as judged,
@@ -11,4 +11,4 @@ from (
 cross join lateral (
     select problem_version from judge_requests where submission_id = s.id and generation = s.verdict_generation offset 0
 ) r
-where r.problem_version = {version}
+where not is_outdated(r.problem_version, {tenant}, {problem_id})

@@ -31,12 +31,12 @@ pub async fn counted_submissions(
 ) -> StoreResult<Vec<CountedSubmission>> {
     let statement = sql!(
         "select id, user_id, submitted_at, state, verdict, score::float8
-         from (select *, created_at as submitted_at from submissions) s
+         from (select *, coalesce(backdated_to, created_at) as submitted_at from submissions) s
          where state <> 'cancelled' and excluded_at is null and problem_id = {problem_id} and {in_scope}
              and not {yields_to_choice}
-         order by user_id, created_at, id
+         order by user_id, submitted_at, id
          limit {limit}",
-        yields_to_choice = filter.yields_to_choice(tenant),
+        yields_to_choice = filter.yields_to_choice(),
         limit = i64::try_from(limit).unwrap_or(i64::MAX),
         problem_id = &filter.problem_id,
         in_scope = filter.in_scope(tenant)

@@ -68,12 +68,9 @@ pub(crate) async fn store(
                 other_tries: one.other_tries.clone(),
             }),
         };
-        let is_outdated = hand_in.withheld == Some(Withheld::Outdated);
         let row = NewHandIn {
             user_id: user.clone(),
             submission_id: hand_in.submission_id,
-            is_withheld: details.hand_in.why_withheld().is_some(),
-            is_outdated,
             details: json!(details).to_string(),
         };
         new.insert(user.as_str(), row);

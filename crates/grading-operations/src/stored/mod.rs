@@ -1,8 +1,11 @@
 //! Stored gradings. A grading [keeps](keeping) what only its download can tell about each hand-in. [Reading](reading)
-//! it adds the current verdicts, and decides the grades as the grading did.
+//! it adds the current verdicts, and decides the grades as the grading did. A [review] records which of them are
+//! withheld.
 
+mod class;
 pub(crate) mod keeping;
-pub(crate) mod reading;
+mod reading;
+pub mod review;
 
 use judge_relay_grading::grades::hand_in::HandIn;
 use judge_relay_operations::{OperationError, Outcome, Session};

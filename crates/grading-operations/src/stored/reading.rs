@@ -3,32 +3,32 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use chrono::{DateTime, Utc};
-use judge_relay_grading::download::platforms::{self, Layout, Platform};
+use judge_relay_grading::download::platforms::Platform;
 use judge_relay_grading::gradebook::{self, ColumnChoice, Gradebook};
 use judge_relay_grading::grades::assignment::Policy;
 use judge_relay_grading::grades::evidence::Evidence;
-use judge_relay_grading::grades::hand_in::{Gap, HandIn, Score};
+use judge_relay_grading::grades::hand_in::HandIn;
 use judge_relay_grading::grades::outcome::Outcome as HandInOutcome;
 use judge_relay_grading::grades::proof::Batch;
 use judge_relay_grading::grades::statistics::Statistics;
 use judge_relay_grading::grades::table::Row;
 use judge_relay_grading::grades::warning::Warning;
-use judge_relay_grading::hand_ins::files::Program;
 use judge_relay_grading::projects::failure::Failure;
 use judge_relay_grading::projects::graded::{Graded, Withheld};
 use judge_relay_judging::encoding::Encoding;
+use judge_relay_judging::problem::scoring::Points;
 use judge_relay_operations::common::retry::again;
 use judge_relay_operations::{OperationError, Outcome, Session};
-use judge_relay_store::db::sql::decoded;
-use judge_relay_store::problems::{self, Version};
+use judge_relay_store::problems::{self, Version, scales};
 use judge_relay_store::reports::names::{self, NameKind};
 use uuid::Uuid;
 
-use super::{Details, GRADING, GradingKey, keeping};
-use crate::feedback::{self, Cover, Feedback, Writer};
+use super::class::{Class, with_verdict};
+use super::{GRADING, GradingKey, keeping, review};
+use crate::feedback::{self, Feedback, Writer};
 use crate::inputs::{points_of, refusal};
-use crate::store::hand_ins::{self, Mark};
-use crate::store::standings::{self, Standing};
+use crate::store::hand_ins;
+use crate::store::standings::Standing;
 use crate::verification::Verifier;
 use crate::{
     DoubtedCase, FilledGradebook, GradebookFile, GradedProblem, Limits, doubted_cases, evidence, problem_files, proof,
@@ -88,68 +88,70 @@ pub struct StoredGrading {
     pub feedback: Feedback,
 }
 
-/// The stored rows, as a grading would have them before its verdicts arrive.
-struct Class {
-    layout: Option<&'static Layout>,
-    graded_at: DateTime<Utc>,
-    hand_ins: Vec<HandIn>,
-    /// These three are by user.
-    languages: BTreeMap<String, String>,
-    other_tries: BTreeMap<String, Vec<Uuid>>,
-    covers: BTreeMap<String, Cover>,
-    /// By submission.
-    sources: BTreeMap<Uuid, Source>,
-    /// The submissions that the results mark as withheld, for no reason of their own.
-    unproven: BTreeSet<Uuid>,
+struct Verdicts {
+    graded: Vec<Graded>,
+    /// The submissions whose verdicts the last review has let give a grade.
+    released: BTreeSet<Uuid>,
+    /// By user: what the student may read of the verdict.
+    texts: BTreeMap<String, String>,
 }
 
-/// The download that a hand-in came from. Its hand-ins share the time.
-#[derive(Clone, Copy)]
-struct Source {
-    graded_at: DateTime<Utc>,
-    batch_size: usize,
-    cleared_version: Option<Uuid>,
-}
-
-/// Records the grades that it withholds or writes into a gradebook. After a rejudge with a new version, it may have to
-/// get the model solutions verified.
+/// It only writes if the options confirm the problem or fill in a gradebook. After an upload, it may have to wait for
+/// the verification of the model solutions.
 pub async fn read(session: Session<'_>, key: &GradingKey, options: &ReadOptions) -> Outcome<StoredGrading> {
     let Session { pool, tenant, .. } = session;
     let class = Class::read(session, key).await?.ok_or(OperationError::NotFound(GRADING))?;
     let version = again(async || problems::numbered(&mut *pool.get().await?, tenant, &key.problem_id, None).await);
     let version = version.await?;
-    let open = |filling| open_gradebook(filling, &class, key, version.as_ref(), &options.limits);
+    let problem_points = points_in_scope(session, key, version.as_ref()).await?;
+    let open = |filling| open_gradebook(filling, &class, key, problem_points, &options.limits);
     let gradebook = options.filling.as_ref().map(open).transpose()?;
 
-    let (mut graded, verdicts) = class.read_verdicts(session, key, options).await?;
+    let Verdicts { mut graded, released, texts: verdicts } = class.read_verdicts(session, key, options).await?;
     if version.is_none() {
         // A deleted problem has no evidence left, so the last decision stands.
-        for one in graded.iter_mut().filter(|one| one.is_current() && class.unproven.contains(&one.id)) {
+        let hand_ins = class.by_submission();
+        let is_unproven =
+            |one: &Graded| one.is_current() && !released.contains(&one.id) && hand_ins[&one.id].gap.is_none();
+        for one in graded.iter_mut().filter(|one| is_unproven(one)) {
             one.withheld = Some(Withheld::Unproven);
         }
     }
     let mut evidence = match &version {
         Some(version) if graded.iter().any(Graded::is_current) => {
-            let verified = Verifier::new(session, &options.limits, &|_| ()).finish(version).await?;
-            evidence::read(session, key, version, verified).await?
+            let mut verifier = Verifier::new(session, &options.limits, &|_| ());
+            if gradebook.is_none() && !options.confirms {
+                verifier = verifier.without_starting(version);
+            }
+            evidence::read(session, key, version, verifier.finish(version).await?).await?
         }
         Some(version) => evidence::read(session, key, version, Default::default()).await?,
         None => Evidence::default(),
     };
     let version_id = version.as_ref().map(|version| version.id);
-    let mut batches = class.batches(graded, version_id);
+    let mut batches = class.batches(graded);
     if options.confirms {
         proof::confirm(session, key, version_id, &mut batches, &mut evidence).await?;
+        if let Some(version_id) = version_id {
+            record_confirmation(session, key, version_id, &batches).await?;
+        }
     }
     let warnings = proof::withhold(&mut batches, &evidence);
-    class.mark(session, key, version_id, &batches).await?;
-    let graded = Vec::from_iter(batches.into_iter().flat_map(|batch| batch.graded));
+    let mut graded = Vec::from_iter(batches.into_iter().flat_map(|batch| batch.graded));
+
+    // An outdated verdict still shows the grade that it has given, but only a current one goes into a gradebook.
+    let mut outdated = BTreeSet::new();
+    for one in graded.iter_mut().filter(|one| one.withheld == Some(Withheld::Outdated)) {
+        outdated.insert(one.id);
+        one.withheld.take_if(|_| gradebook.is_none() && released.contains(&one.id));
+    }
 
     let by_id = BTreeMap::from_iter(graded.iter().map(|one| (one.id, one)));
     let assignment = gradebook.as_ref().map(|gradebook| &gradebook.assignment);
     let decide = |hand_in: HandIn| {
         let one = hand_in.submission_id.and_then(|id| by_id.get(&id).copied());
-        HandInOutcome::decide(with_verdict(hand_in, one), assignment)
+        let is_outdated = one.is_some_and(|one| outdated.contains(&one.id));
+        HandInOutcome::decide(HandIn { is_outdated, ..with_verdict(hand_in, one) }, assignment)
     };
     let outcomes = &Vec::from_iter(class.hand_ins.into_iter().map(decide));
     keeping::add_written(session, key, outcomes).await?;
@@ -173,8 +175,8 @@ pub async fn read(session: Session<'_>, key: &GradingKey, options: &ReadOptions)
     Ok(StoredGrading {
         platform: class.layout.map(|layout| layout.platform),
         graded_at: class.graded_at,
-        is_outdated: graded.iter().any(|one| one.withheld == Some(Withheld::Outdated)),
-        statistics: Statistics::of(&grades, version.as_ref().and_then(points_of), &graded, &evidence.case_names),
+        is_outdated: !outdated.is_empty(),
+        statistics: Statistics::of(&grades, problem_points, &graded, &evidence.case_names),
         hand_ins: outcomes.iter().map(Row::of).collect(),
         gradebook: gradebook.as_ref().map(|gradebook| FilledGradebook::of(gradebook, outcomes)),
         feedback,
@@ -184,130 +186,29 @@ pub async fn read(session: Session<'_>, key: &GradingKey, options: &ReadOptions)
     })
 }
 
-/// A grading's proof or confirmation also applies to the students who aren't in its download, so the results must
-/// learn which of their grades are withheld now.
-pub(crate) async fn update_marks(
+/// Makes the results follow what the teacher has just confirmed.
+async fn record_confirmation(
     session: Session<'_>,
     key: &GradingKey,
-    version_id: Option<Uuid>,
-    evidence: &Evidence,
+    version_id: Uuid,
+    batches: &[Batch],
 ) -> Outcome<()> {
-    let Some(class) = Class::read(session, key).await? else { return Ok(()) };
-    let mut batches = class.batches(class.results(&class.standings(session).await?), version_id);
-    proof::withhold(&mut batches, evidence);
-    class.mark(session, key, version_id, &batches).await
+    let cleared = batches.iter().filter(|batch| batch.is_cleared).flat_map(|batch| &batch.graded);
+    let cleared = Vec::from_iter(cleared.map(|one| one.id));
+    again(async || hand_ins::clear(session.pool, session.tenant, key, version_id, &cleared).await).await?;
+    review::run(session, key).await
+}
+
+/// The problem's points in the grading's course or contest.
+async fn points_in_scope(session: Session<'_>, key: &GradingKey, version: Option<&Version>) -> Outcome<Option<Points>> {
+    let Some(current) = version.and_then(points_of) else { return Ok(None) };
+    let filter = key.result_filter();
+    let kept = again(async || scales::max_score(session.pool, session.tenant, &key.problem_id, filter.scope()).await);
+    Ok(kept.await?.map_or(Some(current), |points| points.try_into().ok()))
 }
 
 impl Class {
-    async fn read(session: Session<'_>, key: &GradingKey) -> Outcome<Option<Class>> {
-        let mut rows = Vec::new();
-        for row in again(async || hand_ins::read(session.pool, session.tenant, key).await).await? {
-            rows.extend(row.details.as_deref().map(decoded::<Details>).transpose()?.map(|details| (row, details)));
-        }
-        let Some((latest, of_latest)) = rows.first() else { return Ok(None) };
-        let platform = of_latest.platform.clone();
-        let layout = platform.as_deref().and_then(Platform::of_option);
-        let mut class = Class {
-            layout: layout.and_then(|platform| platforms::layout(platform, of_latest.is_anonymous)),
-            graded_at: latest.graded_at,
-            hand_ins: Vec::new(),
-            languages: BTreeMap::new(),
-            other_tries: BTreeMap::new(),
-            covers: BTreeMap::new(),
-            sources: BTreeMap::new(),
-            unproven: BTreeSet::new(),
-        };
-        let mut numbers = BTreeSet::new();
-        for (row, details) in rows {
-            let number = details.hand_in.number.filter(|_| details.platform == platform);
-            // The student has been graded under another user ID since, as happens when a namesake appears.
-            if number.is_some_and(|number| !numbers.insert(number)) {
-                continue;
-            }
-            if let Some(program) = details.program {
-                class.languages.insert(row.user_id.clone(), program.language);
-                class.other_tries.insert(row.user_id.clone(), program.other_tries);
-                class.covers.insert(row.user_id.clone(), program.cover);
-            }
-            let source = Source {
-                graded_at: row.graded_at,
-                batch_size: details.batch_size,
-                cleared_version: row.cleared_version,
-            };
-            class.sources.extend(row.submission_id.map(|id| (id, source)));
-            class.unproven.extend(row.submission_id.filter(|_| row.is_withheld && details.hand_in.gap.is_none()));
-            let own_grades = keeping::own_grades(&row);
-            class.hand_ins.push(HandIn { number, own_grades, submission_id: row.submission_id, ..details.hand_in });
-        }
-        class.hand_ins.sort_by(|one, other| one.student.cmp(&other.student));
-        Ok(Some(class))
-    }
-
-    async fn standings(&self, session: Session<'_>) -> Outcome<BTreeMap<Uuid, Standing>> {
-        let ids = Vec::from_iter(self.sources.keys().chain(self.other_tries.values().flatten()).copied());
-        let all = again(async || standings::read(session.pool, session.tenant, &ids).await).await?;
-        Ok(all.into_iter().map(|standing| (standing.id, standing)).collect())
-    }
-
-    /// The result of each submission, without what only the judge's report says.
-    fn results(&self, standings: &BTreeMap<Uuid, Standing>) -> Vec<Graded> {
-        let result = |hand_in: &HandIn| {
-            let user = hand_in.user.clone()?;
-            let one = verdicts::result_of(standings.get(&hand_in.submission_id?)?);
-            let others = self.other_tries.get(&user).into_iter().flatten().filter_map(|id| standings.get(id));
-            let withheld = why_withheld(&one, hand_in.withheld, others.map(verdicts::result_of));
-            Some(Graded {
-                language: self.languages.get(&user).cloned().unwrap_or_default(),
-                program: Program { user, ..Program::default() },
-                withheld,
-                ..one
-            })
-        };
-        self.hand_ins.iter().filter_map(result).collect()
-    }
-
-    /// Sorts the results by their download.
-    fn batches(&self, graded: Vec<Graded>, version_id: Option<Uuid>) -> Vec<Batch> {
-        let mut batches = BTreeMap::new();
-        for one in graded {
-            let Source { graded_at, batch_size, cleared_version } = self.sources[&one.id];
-            let is_cleared = cleared_version.is_some() && cleared_version == version_id;
-            let batch =
-                batches.entry(graded_at).or_insert(Batch { graded: Vec::new(), replaced: batch_size, is_cleared });
-            batch.replaced = batch.replaced.saturating_sub(1);
-            batch.graded.push(one);
-        }
-        batches.into_values().collect()
-    }
-
-    /// Records which grades are withheld, and which downloads are cleared.
-    async fn mark(
-        &self,
-        session: Session<'_>,
-        key: &GradingKey,
-        version_id: Option<Uuid>,
-        batches: &[Batch],
-    ) -> Outcome<()> {
-        let by_id = BTreeMap::from_iter(self.hand_ins.iter().filter_map(|one| Some((one.submission_id?, one))));
-        let mut marks = Vec::new();
-        for batch in batches {
-            marks.extend(batch.graded.iter().filter(|one| is_decided(one)).map(|one| Mark {
-                submission_id: one.id,
-                graded_at: self.sources[&one.id].graded_at,
-                is_withheld: with_verdict(by_id[&one.id].clone(), Some(one)).why_withheld().is_some(),
-                is_cleared: batch.is_cleared,
-            }));
-        }
-        Ok(again(async || hand_ins::mark(session.pool, session.tenant, key, version_id, &marks).await).await?)
-    }
-
-    /// Returns the result of each submission, and by user what the student may read of it.
-    async fn read_verdicts(
-        &self,
-        session: Session<'_>,
-        key: &GradingKey,
-        options: &ReadOptions,
-    ) -> Outcome<(Vec<Graded>, BTreeMap<String, String>)> {
+    async fn read_verdicts(&self, session: Session<'_>, key: &GradingKey, options: &ReadOptions) -> Outcome<Verdicts> {
         let Session { pool, tenant, .. } = session;
         let problem = again(async || problem_files::read(pool, tenant, &key.problem_id).await).await?;
         let before = self.standings(session).await?;
@@ -331,41 +232,12 @@ impl Class {
                 one.withheld = Some(Withheld::Changing);
             }
         }
-        Ok((graded, texts))
-    }
-}
-
-/// `stored` is the reason that the grading had. Whether the problem is proven is decided anew.
-fn why_withheld(one: &Graded, stored: Option<Withheld>, other_tries: impl Iterator<Item = Graded>) -> Option<Withheld> {
-    let still_applies = |why: &Withheld| match why {
-        Withheld::Unproven => false,
-        Withheld::FaultyProblem => one.verdict.is_none(),
-        _ => true,
-    };
-    let of_other = |other: Graded| other.withheld.or((other.merit() > one.merit()).then_some(Withheld::Overtaken));
-    let can_be_beaten = one.verdict.is_some() && !one.is_perfect();
-    let of_others = other_tries.filter(|other| can_be_beaten && !other.is_excluded).filter_map(of_other).min();
-    one.withheld.or(stored.filter(still_applies)).or(of_others)
-}
-
-/// Whether the verdict says if the grade is withheld. Otherwise, the results keep their mark.
-fn is_decided(one: &Graded) -> bool {
-    one.verdict.is_some() && !one.is_excluded && !matches!(one.withheld, Some(Withheld::Outdated | Withheld::Changing))
-}
-
-/// Adds what follows from the submission's verdict.
-fn with_verdict(hand_in: HandIn, one: Option<&Graded>) -> HandIn {
-    match one {
-        None => hand_in,
-        Some(one) if one.is_excluded => HandIn { withheld: None, gap: None, ..hand_in },
-        Some(one) => HandIn {
-            best: Score::of(one),
-            diagnosis: one.diagnosis.clone(),
-            withheld: one.withheld,
-            is_verdict_kept: one.is_verdict_kept,
-            gap: if one.verdict.is_some() { hand_in.gap.clone() } else { Some(Gap::Unjudged) },
-            ..hand_in
-        },
+        let is_released = |one: &Standing| {
+            one.is_judged()
+                && self.sources.get(&one.id).is_some_and(|source| source.released_generation == Some(one.generation))
+        };
+        let released = before.values().filter(|one| is_released(one)).map(|one| one.id).collect();
+        Ok(Verdicts { graded, released, texts })
     }
 }
 
@@ -373,13 +245,13 @@ fn open_gradebook(
     Filling { file, encoding, column, policy }: &Filling,
     class: &Class,
     key: &GradingKey,
-    version: Option<&Version>,
+    problem_points: Option<Points>,
     limits: &Limits,
 ) -> Outcome<Gradebook> {
     let options = gradebook::Options {
         layout: class.layout.ok_or_else(|| refusal(NO_PLATFORM))?,
         column: ColumnChoice { name: column.as_deref(), problem: &key.problem_id },
-        problem_points: version.and_then(points_of),
+        problem_points,
         policy: *policy,
     };
     let gradebook =

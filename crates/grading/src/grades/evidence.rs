@@ -74,6 +74,13 @@ impl Evidence {
         of_models.chain(&self.accepted_languages).any(|language| self.driver_of(language) == Some(driver))
     }
 
+    /// Whether one of these programs uses a driver that no model solution proves, so that other submissions matter.
+    pub fn has_driver_without_model(&self, graded: &[Graded]) -> bool {
+        let accepted = self.models.iter().filter(|model| model.is_accepted());
+        let proven = BTreeSet::from_iter(accepted.filter_map(|model| self.driver_of(&model.language)));
+        graded.iter().filter_map(|one| self.driver_of(&one.language)).any(|driver| !proven.contains(driver))
+    }
+
     pub fn unchecked(&self, graded: &[Graded]) -> Unchecked {
         let has_model = |driver: &str| self.models.iter().any(|model| self.driver_of(&model.language) == Some(driver));
         let mut drivers = BTreeSet::from_iter(graded.iter().filter_map(|one| self.driver_of(&one.language)));

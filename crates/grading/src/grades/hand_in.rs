@@ -95,6 +95,9 @@ pub struct HandIn {
     /// Whether the teacher has kept its verdict from an older version of the problem.
     #[serde(skip)]
     pub is_verdict_kept: bool,
+    /// Whether a stored grading has its verdict from an outdated version of the problem.
+    #[serde(skip)]
+    pub is_outdated: bool,
     /// Whether a code page may have changed the name.
     pub may_be_garbled: bool,
     /// Only Canvas marks this in a path.

@@ -13,6 +13,7 @@ pub enum Remark {
     /// Names the main file, if the teacher may expect another one.
     Choice(String),
     KeptVerdict,
+    Outdated,
     /// The only reason why the program earned nothing.
     Zero(Cause),
     Loss(Loss),
@@ -36,6 +37,7 @@ impl Remark {
         remarks.extend(hand_in.choice.clone().filter(|_| grade.is_ok()).map(Remark::Choice));
         if hand_in.withheld.is_none() {
             remarks.extend(hand_in.is_verdict_kept.then_some(Remark::KeptVerdict));
+            remarks.extend((hand_in.is_outdated && grade.is_ok()).then_some(Remark::Outdated));
             if grade.is_ok() || hand_in.best.is_some_and(Score::is_zero) {
                 remarks.extend(lost_points(hand_in));
             }
@@ -69,6 +71,7 @@ impl fmt::Display for Remark {
             Remark::NoGrade(why) => write!(f, "{why}"),
             Remark::Choice(text) | Remark::CompilerWarning(text) | Remark::Doubt(text) => f.write_str(text),
             Remark::KeptVerdict => f.write_str("you have kept this verdict from an older version of the problem"),
+            Remark::Outdated => f.write_str("this grade is outdated, because the problem has changed since"),
             Remark::Zero(cause) => write!(f, "{cause}"),
             Remark::Loss(Loss { cause, cases }) => match cases[..] {
                 [only] => write!(f, "fails case {only}: {cause}"),

@@ -30,6 +30,7 @@ texts! {
     RejudgeRunner "Works through bulk rejudges and event replays."
     VerificationRunner "Verifies a problem by judging its model solutions."
     UserChangeFinisher "Finishes the disqualifications, reinstatements and erasures whose callers have stopped."
+    GradingReviewer "Decides which grades of a stored grading are withheld whenever the evidence changes."
     HealthReporter "Checks that PostgreSQL and Redis accept writes and raises a notice if they don't."
     CallbackProber "Tests whether `BASE_URL` leads to this service."
     GaugeCollector "Reads the sizes of the queues for the metrics."
@@ -87,6 +88,7 @@ impl ActorJob {
             | Self::RejudgeRunner
             | Self::VerificationRunner
             | Self::UserChangeFinisher
+            | Self::GradingReviewer
             | Self::HealthReporter
             | Self::CallbackProber
             | Self::GaugeCollector

@@ -15,6 +15,7 @@ use judge_relay_store::db::clock;
 use judge_relay_store::delivery::submissions;
 use judge_relay_store::operator::rejudge::count_outdated;
 use judge_relay_store::problems::files::{self, CHUNK_BYTES, StoredFile};
+use judge_relay_store::problems::scales::{self, KeptScale};
 use judge_relay_store::problems::upload::{self, Addition, NewVersion};
 use judge_relay_store::problems::{Version, deletion};
 use judge_relay_store::reports::selection::Count;
@@ -38,6 +39,8 @@ const UNPACKED_FACTOR: u64 = 4;
 /// A chunk is tried this often, so that one slow commit does not cost the whole transfer.
 const CHUNK_TRIES: u32 = 4;
 const CHUNK_PAUSE: Duration = Duration::from_millis(500);
+/// The most contests and courses for which an upload names the command that updates their points.
+const KEPT_SCALES_MAX: i64 = 5;
 
 /// An upload that has passed the checks which need no files.
 #[derive(Clone, Debug)]
@@ -77,8 +80,15 @@ impl UploadedProblem {
         version: &Version,
         changed: bool,
         changes: Vec<Change>,
-        warnings: Vec<String>,
+        mut warnings: Vec<String>,
     ) -> UploadedProblem {
+        if changed {
+            let kept = scales::kept(session.pool, session.tenant, &version.problem_id, KEPT_SCALES_MAX);
+            match session.store(kept).await {
+                Ok(kept) => warnings.extend(warnings_of_kept_scales(&kept, &version.problem_id, session.tenant)),
+                Err(error) => log::warn!("an upload can't name the contests that keep their points: {error:?}"),
+            }
+        }
         let counted = session.store(count_outdated(session.pool, session.tenant, &version.problem_id)).await;
         let changes = if changed { changes } else { Vec::new() };
         UploadedProblem {
@@ -189,6 +199,22 @@ impl Upload {
         let (version, changed) = add_version(session, new).await?;
         Ok(UploadedProblem { kept_options, ..UploadedProblem::of(session, &version, changed, changes, warnings).await })
     }
+}
+
+/// Names the command that gives a contest or course the problem's current points.
+fn warnings_of_kept_scales(kept: &[KeptScale], problem_id: &str, tenant: &str) -> Vec<String> {
+    let warning = |KeptScale { scope_kind, scope_id, max_score, .. }: &KeptScale| {
+        let conditions = format!("{} {}", shell::option("problem", problem_id), shell::option(scope_kind, scope_id));
+        let command = shell::command(&format!("rejudge batch {conditions} --outdated --wait"), tenant);
+        format!(
+            "the {scope_kind} {scope_id} keeps the problem's earlier scoring, with {max_score} points. To give it the \
+             current one, run `{command}`"
+        )
+    };
+    let mut warnings = Vec::from_iter(kept.iter().map(warning));
+    let others = kept.first().map_or(0, |first| first.total - KEPT_SCALES_MAX);
+    warnings.extend((others > 0).then(|| format!("other contests and courses that keep earlier scoring: {others}")));
+    warnings
 }
 
 /// A package may have brought the program, without any option.

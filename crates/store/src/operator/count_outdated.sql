@@ -9,7 +9,8 @@ with scanned as materialized (
     from (
         select id from problem_versions
         where tenant in ({tenant}, {deleted_tenant}) and problem_id = {problem_id}
-        order by number desc offset 1
+            and is_outdated(id, {tenant}, {problem_id})
+        order by number desc
     ) older
     cross join lateral (select submission_id, generation from judge_requests where problem_version = older.id offset 0) r
     limit {scanned_max} + 1

@@ -111,6 +111,30 @@ pub async fn recent(pool: &Pool, version_id: Uuid) -> StoreResult<Vec<Uuid>> {
     Ok(statement.load(&mut pool.get().await?).await?)
 }
 
+/// The same for the other versions of its problem that give the same verdicts.
+pub async fn recent_of_equivalents(pool: &Pool, version_id: Uuid) -> StoreResult<Vec<Uuid>> {
+    let statement = sql!(
+        "select v.id from problem_versions this
+         join problem_versions other using (tenant, problem_id, fingerprint)
+         join verifications v on v.version_id = other.id
+         where this.id = {version_id} and other.id <> this.id and not v.is_checker_only
+         order by v.id desc limit {limit}",
+        version_id,
+        limit = 2 * OPEN_MAX
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
+}
+
+/// Whether a verification of the version's solutions has ended within the last minute.
+pub async fn has_just_ended(pool: &Pool, version_id: Uuid) -> StoreResult<bool> {
+    let statement = sql!(
+        "select exists (select from verifications where version_id = {version_id} and not is_checker_only
+                        and finished_at > clock_timestamp() - interval '1 minute')",
+        version_id
+    );
+    Ok(statement.get_result(&mut pool.get().await?).await?)
+}
+
 /// Up to `limit` unfinished verifications of all tenants, whose id follows `after`.
 pub async fn unfinished(pool: &Pool, after: Uuid, limit: i64) -> StoreResult<Vec<Uuid>> {
     let statement = sql!(

@@ -1,7 +1,7 @@
 //! Deletes expired data ([`retention`]), and keeps a copy of it for the [`archive`]. An [`erasure`] deletes
 //! one user's data at once.
 //!
-//! Tables: `sweeps`, `expired_periods`, `expired_submission_times`, `archive_switch`, `archive_queue`,
+//! Tables: `sweeps`, `expired_periods`, `archive_switch`, `archive_queue`,
 //! `restored_events`, `recent_erasures`, `erased_submissions`. Gradings fill `hand_ins`, which this area only expires
 //! and erases, and `grading_confirmations`, which go with their version.
 //!

@@ -86,7 +86,7 @@ pub struct StoredGradingReport {
     statistics: Statistics,
     /// The platform of the latest download. Null if that was a plain folder.
     platform: Option<String>,
-    /// Whether a hand-in has no grade because its verdict is from an older version of the problem.
+    /// Whether a hand-in's verdict is outdated. It still shows the grade that it was given, but not in a gradebook.
     outdated: bool,
     /// Whether grades are withheld until the problem is proven or confirmed.
     unproven: bool,

@@ -49,6 +49,7 @@ pub struct Export {
     ids: Vec<Uuid>,
     /// The number of `ids` that are packed.
     done: usize,
+    trust_submitted_at: bool,
     /// `None` after the last part.
     packer: Option<Packer>,
     totals: Totals,
@@ -71,7 +72,13 @@ impl Export {
             }),
         };
         session.store(async { audit::record(&mut *session.pool.get().await?, &action).await }).await?;
-        Ok(Export { ids, done: 0, totals: packer.totals, packer: Some(packer) })
+        Ok(Export {
+            ids,
+            done: 0,
+            trust_submitted_at: filter.trust_submitted_at,
+            totals: packer.totals,
+            packer: Some(packer),
+        })
     }
 
     /// The next bytes of the zip, which are never empty. Only the last part has the zip's directory, without which
@@ -82,7 +89,8 @@ impl Export {
             if ids.is_empty() {
                 return Ok(Some(on_thread(move || packer.finish()).await?));
             }
-            let read = async || session.store(sources::read(session.pool, session.tenant, ids)).await;
+            let read =
+                async || session.store(sources::read(session.pool, session.tenant, ids, self.trust_submitted_at)).await;
             let rows = operate_again(read).await?;
             self.done += rows.len();
             let (part, packer) = on_thread(move || Ok((packer.add(rows.into_iter().flatten())?, packer))).await?;

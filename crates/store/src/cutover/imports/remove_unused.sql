@@ -22,6 +22,25 @@ scopes as (
     ))
 ),
 
+-- A contest or course without scores takes its points from the next one.
+scales as (
+    delete from problem_scales
+    where ctid = any(array(
+        select ctid
+        from problem_scales kept
+        where tenant = {tenant}
+            and scope_kind <> 'all'
+            and problem_id in (select id from unnest({kinds}::text[], {ids}::text[]) as given (kind, id) where kind = 'problem')
+            and not exists (
+                select from result_entries_scoped e
+                where (e.source, e.tenant, e.problem_id, e.scope_kind, e.scope_id)
+                    = ('score', {tenant}, kept.problem_id, kept.scope_kind, kept.scope_id)
+                offset 0
+            )
+        for update skip locked
+    ))
+),
+
 -- A problem that a rejudge has made unsolved keeps its row.
 accepts as (
     delete from first_accepts

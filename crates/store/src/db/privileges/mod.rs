@@ -23,6 +23,8 @@ const OTHER_RELATIONS: &[&str] = &[
     "first_solves_now",
     "judge_relay_migrations",
     "problem_stats_now",
+    "result_entries",
+    "result_entries_scoped",
     "scope_user_stats_now",
     "user_stats_now",
 ];

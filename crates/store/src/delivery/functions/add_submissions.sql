@@ -37,13 +37,16 @@ begin
     ), added as (
         insert into @schema@.submissions (
             id, tenant, idempotency_key, content_hash, external_id, user_id, problem_id, contest_id,
-            course_id, lane, is_disqualified, excluded_at, created_at
+            course_id, lane, is_disqualified, excluded_at, created_at, backdated_to
         )
         select id, tenant, key, content_hash, external_id, user_id, problem_id, contest_id,
                course_id, item.lane, is_disqualified, case when is_disqualified then written_at end,
-               -- The order of the items decides who solved a problem first.
-               written_at - (total - place)::float8 * interval '1 microsecond'
+               arrived_at,
+               (select k.submitted_at from @schema@.submission_keys k
+                where k.tenant = item.tenant and k.idempotency_key = item.key and k.submitted_at < arrived_at)
         from item
+        -- The order of the items decides who solved a problem first.
+        cross join lateral (select written_at - (total - place)::float8 * interval '1 microsecond') arrival (arrived_at)
         where item.lane = any(array(select name from @schema@.lanes))
         -- Two batches with keys in common cannot deadlock in this order.
         order by tenant collate "C", key collate "C"

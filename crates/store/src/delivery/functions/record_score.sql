@@ -7,10 +7,11 @@ begin
     where (tenant, problem_id, user_id, submission_id) = (old.tenant, old.problem_id, old.user_id, old.id);
     if new.score is not null and new.excluded_at is null then
         insert into counted_scores (
-            tenant, problem_id, user_id, submission_id, submitted_at, contest_id, course_id, score, max_score,
-            group_scores
+            tenant, problem_id, user_id, submission_id, submitted_at, arrived_at, contest_id, course_id,
+            score, max_score, group_scores
         ) values (
-            new.tenant, new.problem_id, new.user_id, new.id, new.created_at, new.contest_id, new.course_id,
+            new.tenant, new.problem_id, new.user_id, new.id, coalesce(new.backdated_to, new.created_at), new.created_at,
+            new.contest_id, new.course_id,
             new.score, new.max_score, case when new.group_scores -> 1 is not null then new.group_scores end
         );
     end if;

@@ -27,12 +27,13 @@ marked as (
     update imported_submissions set is_replaced = true where submission_id = any(array(select id from excluded_imports))
 ),
 
--- The live submission meets the deadlines that the imported one met, unless its request has a time of its own.
+-- The live submission takes the imported one's time, unless its request has a time of its own.
 dated as (
-    update submission_keys k
-    set submitted_at = e.created_at
+    update submissions s
+    set backdated_to = e.created_at
     from excluded_imports e
-    where k.tenant = e.tenant and k.idempotency_key = e.idempotency_key and k.submitted_at is null
+    where s.id = any({ids}) and s.id = e.live_id and e.created_at < s.created_at
+        and (select submitted_at from submission_keys k where (k.tenant, k.idempotency_key) = (e.tenant, e.idempotency_key)) is null
 )
 
 select e.id, e.live_id, e.tenant, earlier.excluded_at is not null and not earlier.is_disqualified, earlier.exclusion_reason

@@ -6,7 +6,7 @@ with lane as (
     select 'judge:' || name as destination, coalesce(m.settled_until, '-infinity') as settled_until
     from lanes left join stream_marks m on m.destination = 'judge:' || name
 )
-select tenant, scope_kind, scope_id, problem_id, min(created_at) as submitted_at
+select tenant, scope_kind, scope_id, problem_id, min(coalesce(backdated_to, created_at)) as submitted_at
 from submissions
 cross join lateral (
     values ('all' collate "C", ''), ('contest', contest_id), ('course', course_id)

@@ -1,6 +1,8 @@
 -- Finishes a batch that has no item in progress and will start no more. A running shadow batch becomes `compared`.
 --
 -- Without `offset 0`, the planner could read all items in a state into a hash table, instead of stopping at the first.
+--
+-- A graded hand-in's new verdict shows in the results once it's reviewed, so the batch waits up to 10 seconds for that.
 
 update rejudge_batches b
 set
@@ -31,3 +33,11 @@ where b.id = {batch}
             and not exists (select 1 from rejudge_items i where i.batch_id = b.id and i.state = 'waiting' offset 0)
     )
     and not exists (select 1 from rejudge_items i where i.batch_id = b.id and i.state = 'begun' offset 0)
+    and not exists (
+        select 1
+        from grading_changes c
+        where c.tenant = b.tenant
+            and c.queued_at > clock_timestamp() - interval '10 seconds'
+            and c.queued_at <= (select max(updated_at) from rejudge_items where batch_id = {batch})
+        offset 0
+    )

@@ -27,6 +27,7 @@ use uuid::Uuid;
 
 use crate::audit::{self, Action, Answered, Creation, DONE, find_by_key, hash_of};
 use crate::db::sql::{clock_timestamp, decoded, json_row, sql_file};
+use crate::problems::scales;
 use crate::reports::selection::{Selection, queued};
 use crate::schema::rejudge_batches;
 use crate::{OrUnknown, Pool, StoreResult};
@@ -118,6 +119,9 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
         }
         return find_by_key(connection, "rejudge_batches", &batch.tenant, key, &hash_of(&content)).await;
     }
+    if !batch.is_shadow {
+        move_scales(connection, &batch.tenant, &batch.selection).await?;
+    }
     if include_queued {
         queued::add_batch_items(connection, batch.id, &batch.tenant, &batch.selection).await?;
     }
@@ -131,6 +135,17 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
         Action { actor: &batch.created_by, action: "rejudge_batch.create", target: &target, outcome: DONE, details };
     audit::record(connection, &action).await?;
     Ok(Creation::New)
+}
+
+/// Moves the contest or course that a batch names to the current points, unless the batch is for single users or
+/// submissions.
+async fn move_scales(connection: &mut AsyncPgConnection, tenant: &str, selection: &Selection) -> StoreResult<()> {
+    let Selection { problem_id, contest_id, course_id, user_id: None, external_id: None, ids: None, .. } = selection
+    else {
+        return Ok(());
+    };
+    scales::move_to_current(connection, tenant, problem_id.as_deref(), contest_id.as_deref(), course_id.as_deref())
+        .await
 }
 
 /// Whether the tenant has a batch with this idempotency key.

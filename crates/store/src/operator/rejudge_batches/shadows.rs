@@ -23,7 +23,7 @@ use uuid::Uuid;
 use super::stale;
 use crate::audit::{self, Action, Answered, DONE};
 use crate::db::hidden_tenant::HiddenTenant;
-use crate::db::sql::{clock_timestamp, column, row, sql, sql_file};
+use crate::db::sql::{clock_timestamp, column, decoded, row, sql, sql_file};
 use crate::delivery::judge_results::{self, Incoming, ResultRules, Via};
 use crate::delivery::transitions::{self, NewRequest, RejudgeItem, RejudgeOrder};
 use crate::delivery::verdict_order;
@@ -155,6 +155,9 @@ pub async fn apply(
             let (mut excluded, mut left_out) = (0, 0);
             if refusal.is_none() {
                 left_out = super::unfinished::end(connection, tenant, id, None, ItemState::Excluded, by).await?.len();
+                let selection = sql!("select selection::text from rejudge_batches where id = {id}", id);
+                let selection: String = selection.get_result(connection).await?;
+                super::move_scales(connection, tenant, &decoded(&selection)?).await?;
                 let (Choice::Except(named) | Choice::Only(named)) = choice;
                 excluded = sql!(
                     "update rejudge_items set state = 'excluded', updated_at = clock_timestamp()

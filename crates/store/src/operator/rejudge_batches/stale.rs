@@ -1,4 +1,4 @@
-//! A comparison is stale once a problem gets a newer version. Applying it would store verdicts that the current tests
+//! A comparison is stale once an upload outdates its version. Applying it would store verdicts that the current tests
 //! may contradict.
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl};

@@ -1,4 +1,4 @@
--- Returns the problems that have a newer version than the one that a comparison has judged with, in the field order of
+-- Returns the problems that have outdated the version that a comparison has judged with, in the field order of
 -- `StaleProblem`.
 --
 -- `named`, `excludes_named`: the submissions that are left out, or the only ones that are applied
@@ -30,5 +30,6 @@ select v.problem_id, min(v.number) as compared_version, uploaded.number as curre
 from compared
 join problem_versions v using (id)
 join uploaded on uploaded.problem_id = v.problem_id and uploaded.number > v.number
+where is_outdated(v.id, (select tenant from rejudge_batches where id = {batch}), v.problem_id)
 group by v.problem_id, uploaded.number
 order by v.problem_id

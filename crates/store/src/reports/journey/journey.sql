@@ -22,6 +22,7 @@ select json_build_object(
             'newer_number', (
                 select max(number) from problem_versions
                 where (tenant, problem_id) = (s.tenant, s.problem_id) and number > v.number
+                    and is_outdated(v.id, s.tenant, s.problem_id)
             )
         )
         from problem_versions v

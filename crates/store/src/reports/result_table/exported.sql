@@ -1,61 +1,25 @@
 -- Returns the submissions to export for each user and problem: the id of a stored one, or else its `ExpiredResult`, and
 -- whether it is one of several. That's the submission that earned the result, or all those whose groups it adds up.
--- Without a result, it's the chosen submission, or else the newest.
---
--- The statement sorts and never joins the entries, so wrong planner statistics can't make it quadratic.
+-- Without a result, it's the chosen submission, or else the newest. A hand-in that couldn't be submitted has none.
 
-with entry as (
-    select *, coalesce(score > 0, false) as has_points from ({entries}) entry where is_chosen or not is_withheld
-),
-
-best as (
-    select distinct on (user_id, problem_id)
-        user_id, problem_id, id, submitted_at, score, is_stored,
-        submitted_at = min(submitted_at) filter (where is_accepted) over (partition by user_id, problem_id)
-            as is_solving,
-        has_points and goes_by_groups as goes_by_groups
-    from entry
-    order by
-        user_id, problem_id,
-        case when has_points then share end desc nulls last,
-        case when has_points or is_accepted then submitted_at end,
-        case when has_points or is_accepted then id end,
-        is_chosen desc, is_stored desc, submitted_at desc, id desc
-),
-
-cell_by_groups as (
+with exported as (
     select
-        user_id, problem_id,
-        array_agg(id order by submitted_at, id) as ids,
-        array_agg(submitted_at order by submitted_at, id) as times,
-        array_agg(score order by submitted_at, id) as scores,
-        array_agg(max_score order by submitted_at, id) as max_scores,
-        array_agg(group_scores order by submitted_at, id) as group_scores,
-        array_agg(id) filter (where is_stored) as stored_ids,
-        min(submitted_at) filter (where is_accepted) as solved_at
-    from entry
-    where goes_by_groups
-    group by user_id, problem_id
-    having bool_or(has_points)
-),
-
-exported as (
-    select user_id, problem_id, id, submitted_at, score, is_stored, is_solving, false as is_one_of_several
-    from best
-    where not goes_by_groups
-
-    union all
-    select
-        user_id, problem_id, ids[place], times[place], scores[place], (ids[place] = any(stored_ids)) is true,
-        times[place] = solved_at, cardinality(places) > 1
-    from cell_by_groups cell
-    cross join lateral (
-        select places
-        from problem_scales scale, best_by_groups(scale, scores, max_scores, group_scores)
-        where (scale.tenant, scale.problem_id) = ({tenant}, cell.problem_id)
-        offset 0
-    ) result
-    cross join unnest(places) as place
+        user_id, problem_id, ids[one] as id, times[one] as submitted_at, scores[one] as score,
+        (ids[one] = any(stored_ids)) is true as is_stored,
+        times[one] = times[first_accepted] as is_solving,
+        score > 0 and cardinality(places) > 1 as is_one_of_several
+    from ({results}) cell
+    cross join unnest(
+        case
+            when score > 0 then places
+            else array[coalesce(
+                first_accepted,
+                array_position(are_chosen, true),
+                (select max(number) from generate_subscripts(stored_ids, 1) as number where stored_ids[number] is not null),
+                newest::integer
+            )]
+        end
+    ) as one
 )
 
 select
@@ -69,7 +33,7 @@ select
         'score', score,
         'is_accepted', is_solving is true
     )::text end as expired,
-    is_one_of_several
+    is_one_of_several is true
 from exported
 order by user_id, problem_id, submitted_at desc, id desc
 limit {limit}

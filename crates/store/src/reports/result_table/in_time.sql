@@ -1,13 +1,6 @@
--- Condition: a row of `submissions` meets the deadline. It may be null instead of false.
+-- Condition: a row of `submissions` meets the deadline.
 --
 -- `deadline`: deadline (exclusive), or null
--- `trust_submitted_at`: whether the `submitted_at` of a request can meet the deadline too
+-- `trust_submitted_at`: false to go by the time of arrival
 
-(
-    {deadline}::timestamptz is null
-    or created_at < {deadline}
-    or {trust_submitted_at} and {deadline} > (
-        select k.submitted_at from submission_keys k
-        where k.tenant = {tenant} and k.idempotency_key = submissions.idempotency_key
-    )
-)
+({deadline}::timestamptz is null or coalesce(case when {trust_submitted_at} then backdated_to end, created_at) < {deadline})

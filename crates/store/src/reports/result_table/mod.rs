@@ -1,7 +1,7 @@
 //! The table of users by problems, computed from the submissions when it is read. A page is a range of user ids.
 //!
-//! Normally a user's best submission counts. A row in `chosen_submissions` makes one submission replace the user's
-//! earlier ones, or withholds the result.
+//! The rules are shared with the public views: `result_entries` says what counts and when, and `best_result()` makes a
+//! score of it. This module adds the deadline.
 
 pub mod activity;
 pub mod sources;
@@ -14,6 +14,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncC
 use uuid::Uuid;
 
 use crate::db::sql::{Sql, row, sql, sql_file};
+use crate::problems::scales;
 use crate::reports::selection::is_kept;
 use crate::{Pool, StoreResult};
 
@@ -42,7 +43,7 @@ pub struct ResultFilter {
     pub problem_id: Option<String>,
     /// The deadline: only earlier submissions count.
     pub to: Option<DateTime<Utc>>,
-    /// Whether a submission also meets the deadline by the `submitted_at` of its request.
+    /// Whether a submission's time is the `submitted_at` of its request, if that's before its arrival.
     pub trust_submitted_at: bool,
 }
 
@@ -52,14 +53,20 @@ impl ResultFilter {
         PageQuery { tenant, filter: self, after: "", limit: 0 }.in_scope()
     }
 
-    /// The condition that a chosen submission replaces the submission `s`, which needs a column `submitted_at`.
-    pub fn yields_to_choice<'a>(&'a self, tenant: &'a str) -> Sql<'a> {
-        let choice = self.choice(tenant);
-        sql!("exists (select from ({choice} offset 0) choice where submission_id is distinct from s.id)", choice)
+    /// The condition that a chosen submission replaces the submission `s`.
+    pub fn yields_to_choice(&self) -> Sql<'_> {
+        sql!(
+            "exists (select from result_entries e
+                     where e.source = 'submission' and e.id = s.id and e.is_replaced
+                         and (e.chosen_submitted_at >= {deadline}::timestamptz) is not true
+                     offset 0)",
+            deadline = self.to
+        )
     }
 
-    fn choice<'a>(&'a self, tenant: &'a str) -> Sql<'a> {
-        sql_file!("choice.sql", tenant, deadline = self.to)
+    /// The `scope_kind` and `scope_id` whose points the table has.
+    pub fn scope(&self) -> (&'static str, &str) {
+        scales::scope(self.contest_id.as_deref(), self.course_id.as_deref())
     }
 }
 
@@ -129,7 +136,7 @@ async fn begin_read(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
 
 async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> StoreResult<CellPage> {
     let has_expired = begin_read(connection).await?;
-    let chosen_problems = query.chosen_problems(connection).await?;
+    let problems_by_groups = query.problems_by_groups(connection).await?;
 
     let users = sql_file!(
         "users.sql",
@@ -147,12 +154,8 @@ async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> St
     let last_user = users.into_iter().nth_back(1).filter(|_| has_next);
 
     connection.batch_execute(READ_AHEAD).await?;
-    let cells = sql_file!(
-        "cells.sql",
-        entries = query.entries(has_expired, chosen_problems),
-        tenant = query.tenant,
-        last_user = &last_user
-    );
+    let entries = query.entries(has_expired, problems_by_groups);
+    let cells = sql_file!("cells.sql", results = query.results(entries, last_user.clone()));
     let cells: Vec<Cell> = cells.load(connection).await?;
 
     let mut late = Vec::new();
@@ -173,7 +176,7 @@ async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> St
         "outdated.sql",
         problems = Vec::from_iter(problems),
         is_kept = is_kept(),
-        yields_to_choice = query.filter.yields_to_choice(query.tenant),
+        yields_to_choice = query.filter.yields_to_choice(),
         tenant = query.tenant,
         problem_id = &query.filter.problem_id,
         last_user = &last_user,
@@ -204,32 +207,36 @@ impl<'a> PageQuery<'a> {
     }
 
     fn in_time(self) -> Sql<'a> {
-        sql_file!(
-            "in_time.sql",
-            deadline = self.filter.to,
-            trust_submitted_at = self.filter.trust_submitted_at,
-            tenant = self.tenant
-        )
+        sql_file!("in_time.sql", deadline = self.filter.to, trust_submitted_at = self.filter.trust_submitted_at)
     }
 
-    async fn chosen_problems(self, connection: &mut AsyncPgConnection) -> StoreResult<Vec<String>> {
-        let statement =
-            sql!("select distinct problem_id from chosen_submissions where {in_scope}", in_scope = self.in_scope());
+    async fn problems_by_groups(self, connection: &mut AsyncPgConnection) -> StoreResult<Vec<String>> {
+        let (scope_kind, scope_id) = self.filter.scope();
+        let statement = sql!(
+            "select problem_id from problem_scales
+             where (tenant, scope_kind, scope_id) = ({tenant}, {scope_kind}, {scope_id}) and goes_by_groups",
+            tenant = self.tenant,
+            scope_kind,
+            scope_id
+        );
         Ok(statement.load(connection).await?)
     }
 
-    fn entries(self, has_expired: bool, chosen_problems: Vec<String>) -> Sql<'a> {
+    fn entries(self, has_expired: bool, problems_by_groups: Vec<String>) -> Sql<'a> {
         sql_file!(
             "entries.sql",
-            choice = self.filter.choice(self.tenant),
-            chosen_problems,
+            problems_by_groups,
             in_scope = self.in_scope(),
             has_expired,
             problem_id = &self.filter.problem_id,
             deadline = self.filter.to,
-            trust_submitted_at = self.filter.trust_submitted_at,
-            tenant = self.tenant
+            trust_submitted_at = self.filter.trust_submitted_at
         )
+    }
+
+    fn results(self, entries: Sql<'a>, last_user: Option<String>) -> Sql<'a> {
+        let (scope_kind, scope_id) = self.filter.scope();
+        sql_file!("results.sql", entries, last_user, tenant = self.tenant, scope_kind, scope_id)
     }
 
     fn counted(self) -> Sql<'a> {

@@ -16,7 +16,7 @@ with changed as materialized (
 ),
 
 judged as materialized (
-    select id, tenant, user_id, problem_id, contest_id, course_id, created_at as submitted_at, state, verdict_generation
+    select id, tenant, user_id, problem_id, state, verdict_generation
     from submissions
     where verdict is not null
         and excluded_at is null
@@ -31,8 +31,11 @@ from judged s
 join changed on changed.problem_id = s.problem_id
 -- If no problem has changed, this condition saves reading the submissions.
 where exists (select from changed)
-    and case
-        when changed.version <> (
-            select problem_version from judge_requests where submission_id = s.id and generation = s.verdict_generation
-        ) then not {is_kept} and not {yields_to_choice}
-    end
+    and (
+        select case
+            when r.problem_version <> changed.version and is_outdated(r.problem_version, {tenant}, s.problem_id)
+                then not {is_kept} and not {yields_to_choice}
+        end
+        from judge_requests r
+        where r.submission_id = s.id and r.generation = s.verdict_generation
+    )

@@ -1,5 +1,5 @@
--- Of the newest submissions of a problem, returns those that have compiled and have their verdict from one version.
--- Another version may have other cases under the same numbers.
+-- Of the newest submissions of a problem, returns those that have compiled and have their verdict from one version,
+-- or from one with the same fingerprint. Any other may have other cases under the same numbers.
 
 select s.id
 from (
@@ -12,6 +12,8 @@ from (
 ) s
 where s.excluded_at is null
     and not starts_with(s.verdict, 'compile_')
-    and {version} = (
-        select problem_version from judge_requests where submission_id = s.id and generation = s.verdict_generation
+    and (select fingerprint from problem_versions where id = {version}) = (
+        select fingerprint
+        from problem_versions
+        where id = (select problem_version from judge_requests where submission_id = s.id and generation = s.verdict_generation)
     )

@@ -76,8 +76,9 @@ async fn list_in(
     connection.batch_execute(LIST_SETTINGS).await?;
     let mut contents = Contents::default();
     if extent == Extent::Counted || has_expired {
-        let entries = query.entries(has_expired, query.chosen_problems(connection).await?);
-        let exported = sql_file!("exported.sql", entries, tenant = query.tenant, limit);
+        let entries = query.entries(has_expired, query.problems_by_groups(connection).await?);
+        let entries = sql!("select * from ({entries}) entry where is_chosen or not is_withheld", entries);
+        let exported = sql_file!("exported.sql", results = query.results(entries, None), tenant = query.tenant, limit);
         let rows: Vec<(Option<Uuid>, Option<String>, bool)> = exported.load(connection).await?;
         for (stored_id, expired, is_one_of_several) in rows {
             contents.combined.extend(stored_id.filter(|_| is_one_of_several));
@@ -120,7 +121,12 @@ row! {
 }
 
 /// Reads as many of the first `ids` as fit into memory, and at least one. `None` stands for a deleted submission.
-pub async fn read(pool: &Pool, tenant: &str, ids: &[Uuid]) -> StoreResult<Vec<Option<StoredSource>>> {
-    let statement = sql_file!("sources.sql", tenant, ids, bytes_max = READ_BYTES);
+pub async fn read(
+    pool: &Pool,
+    tenant: &str,
+    ids: &[Uuid],
+    trust_submitted_at: bool,
+) -> StoreResult<Vec<Option<StoredSource>>> {
+    let statement = sql_file!("sources.sql", tenant, ids, trust_submitted_at, bytes_max = READ_BYTES);
     Ok(statement.load(&mut pool.get().await?).await?)
 }

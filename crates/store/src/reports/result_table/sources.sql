@@ -1,6 +1,7 @@
 -- Returns a `StoredSource` for each of the first `ids`, in their order. That of a deleted submission has only nulls.
 --
 -- `bytes_max`: size of the requests after which no further row is returned
+-- `trust_submitted_at`: false for the time of arrival
 
 with sized as (
     select
@@ -16,14 +17,10 @@ with sized as (
 select
     id, problem_id, user_id,
     (select name from display_names n where (n.tenant, n.kind, n.id) = ({tenant}, 'user', user_id)) as user_name,
-    created_at as submitted_at, state,
+    coalesce(case when {trust_submitted_at} then backdated_to end, created_at) as submitted_at, state,
     excluded_at is not null as is_excluded,
     exists (
-        select
-        from chosen_submissions c
-        where (c.tenant, c.course_id, c.contest_id, c.problem_id, c.user_id)
-                = ({tenant}, coalesce(sized.course_id, ''), coalesce(sized.contest_id, ''), sized.problem_id, sized.user_id)
-            and c.submission_id = sized.id and c.is_withheld
+        select from result_entries e where e.source = 'submission' and e.id = sized.id and is_chosen and is_withheld
         offset 0
     ) as is_withheld,
     verdict, score::float8,

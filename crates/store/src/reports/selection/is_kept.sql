@@ -10,16 +10,20 @@
         -- The operator has seen both verdicts. An unfinished item is left out without that.
         and i.verdict_before is not null
         and i.verdict_after is not null
-        and (
-            select coalesce(
-                newest.id = (select problem_version from judge_requests where submission_id = i.shadow_id limit 1),
+        and is_outdated(
+            coalesce(
+                (select problem_version from judge_requests where submission_id = i.shadow_id limit 1),
                 -- Retention has deleted the shadow.
-                newest.created_at < (select created_at from rejudge_batches where id = i.batch_id)
-            )
-            from problem_versions newest
-            where newest.tenant = s.tenant and newest.problem_id = s.problem_id
-            order by newest.number desc
-            limit 1
-        )
+                (
+                    select id
+                    from problem_versions v
+                    where v.tenant = s.tenant and v.problem_id = s.problem_id
+                        and v.created_at < (select created_at from rejudge_batches where id = i.batch_id)
+                    order by v.number desc
+                    limit 1
+                )
+            ),
+            s.tenant, s.problem_id
+        ) is false
     offset 0
 ))

@@ -48,13 +48,7 @@ where ({user_id}::text is null or s.user_id = {user_id})
     )
     and {has_language}
     and ({outdated}::bool is null or {outdated} = (
-        select r.problem_version <> (
-            select id
-            from problem_versions
-            where tenant = {tenant} and problem_id = s.problem_id
-            order by number desc
-            limit 1
-        )
+        select is_outdated(r.problem_version, {tenant}, s.problem_id)
         from judge_requests r
         where r.submission_id = s.id and r.generation = s.generation
     ) and not ({outdated} and {is_kept}))

@@ -12,16 +12,16 @@ where s.state <> 'cancelled'
     and s.generation = 1
     and coalesce(s.judged_at > {created_at}, true)
     and not exists (select from rejudge_items i where i.batch_id = {batch} and i.submission_id = s.id offset 0)
-    and exists (
-        select
-        from problem_versions newer
-        where (newer.tenant, newer.problem_id) = (s.tenant, s.problem_id)
-            and newer.created_at < {created_at}
-            and newer.number > (
-                select number from problem_versions
-                where id = (select problem_version from judge_requests where submission_id = s.id and generation = 1)
-            )
-        offset 0
+    and (
+        select first.fingerprint <> (
+            select fingerprint
+            from problem_versions
+            where (tenant, problem_id) = (s.tenant, s.problem_id) and created_at < {created_at} and number > first.number
+            order by number desc
+            limit 1
+        )
+        from problem_versions first
+        where id = (select problem_version from judge_requests where submission_id = s.id and generation = 1)
     )
 order by s.id desc
 limit {limit}

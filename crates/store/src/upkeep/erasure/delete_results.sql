@@ -29,10 +29,6 @@ gone as (
     select submission_id from scores
 ),
 
-times as (
-    delete from expired_submission_times where submission_id = any(array(select submission_id from gone))
-),
-
 imported as (
     delete from imported_submissions where submission_id = any(array(select submission_id from gone))
 ),

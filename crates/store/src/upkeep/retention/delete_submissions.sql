@@ -44,7 +44,7 @@ results as (
 deleted as (
     delete from submissions
     where id = any(array(select id from deletable))
-    returning id, tenant, idempotency_key, created_at, verdict, score
+    returning id, tenant, idempotency_key, created_at, backdated_to, verdict
 ),
 
 -- A key that was a shadow's and then became live stays as long as its live submission.
@@ -54,27 +54,13 @@ keys as (
     where k.tenant = {owner}
         and k.idempotency_key = d.idempotency_key
         and (k.mode = 'shadow') = {is_hidden}
-    returning d.id, d.verdict, d.score, k.mode, k.submitted_at
-),
-
--- Scores and accepts remain, and must still meet the same deadlines.
-times as (
-    insert into expired_submission_times (submission_id, submitted_at)
-    select id, submitted_at
-    from keys
-    where mode = 'live' and submitted_at is not null and (verdict = 'accepted' or score is not null)
-    on conflict do nothing
 ),
 
 -- An import must not count these again.
 periods as (
     insert into expired_periods as p (tenant, first_at, last_at)
-    select tenant, min(least(created_at, k.submitted_at)), max(created_at)
+    select tenant, min(coalesce(backdated_to, created_at)), max(created_at)
     from deleted
-    left join lateral (
-        select submitted_at from submission_keys where (tenant, idempotency_key) = (deleted.tenant, deleted.idempotency_key) offset 0
-    ) k
-        on true
     where verdict is not null and not exists (select from imported_submissions i where i.submission_id = deleted.id offset 0)
     group by tenant
     on conflict (tenant) do update

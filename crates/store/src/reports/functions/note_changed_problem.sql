@@ -1,0 +1,16 @@
+-- Queues a review of all stored gradings of a problem that has a new version, or whose verification has moved on.
+
+create or replace function note_changed_problem() returns trigger language plpgsql as $$
+declare
+    version uuid := new.id;
+begin
+    if tg_table_name = 'verifications' then
+        version := new.version_id;
+    end if;
+    insert into grading_changes (tenant, problem_id, course_id, contest_id)
+    select tenant, problem_id, course_id, contest_id
+    from gradings
+    where (tenant, problem_id) = (select tenant, problem_id from problem_versions where id = version);
+    return null;
+end
+$$;
