@@ -19,6 +19,8 @@ CREATE TABLE accepted_submissions (
     counts boolean NOT NULL DEFAULT true,
     is_reconstructed boolean NOT NULL DEFAULT false,
     is_imported boolean NOT NULL DEFAULT false,
+    arrived_at timestamp with time zone,
+    made_at timestamp with time zone,
     CONSTRAINT accepted_submissions_pkey PRIMARY KEY (tenant, problem_id, user_id, submitted_at, submission_id)
 );
 CREATE INDEX accepted_submissions_by_contest ON accepted_submissions USING btree (tenant, contest_id, user_id, problem_id) WHERE contest_id IS NOT NULL;
@@ -78,7 +80,7 @@ CREATE TABLE chosen_submissions (
     submission_id uuid,
     submitted_at timestamp with time zone NOT NULL,
     chosen_at timestamp with time zone NOT NULL,
-    is_withheld boolean NOT NULL,
+    released_generation integer,
     CONSTRAINT chosen_submissions_pkey PRIMARY KEY (tenant, course_id, contest_id, problem_id, user_id)
 );
 
@@ -122,6 +124,7 @@ CREATE TABLE counted_scores (
     score numeric NOT NULL,
     max_score numeric NOT NULL,
     group_scores jsonb,
+    arrived_at timestamp with time zone,
     CONSTRAINT counted_scores_pkey PRIMARY KEY (tenant, problem_id, user_id, submission_id)
 );
 CREATE INDEX counted_scores_by_contest ON counted_scores USING btree (tenant, contest_id, user_id, problem_id) INCLUDE (score, max_score, submission_id, submitted_at) WHERE contest_id IS NOT NULL;
@@ -340,12 +343,6 @@ CREATE TABLE expired_periods (
     CONSTRAINT expired_periods_pkey PRIMARY KEY (tenant)
 );
 
-CREATE TABLE expired_submission_times (
-    submission_id uuid NOT NULL,
-    submitted_at timestamp with time zone NOT NULL,
-    CONSTRAINT expired_submission_times_pkey PRIMARY KEY (submission_id)
-);
-
 CREATE TABLE feed_readers (
     tenant text COLLATE "C" NOT NULL,
     name text COLLATE "C" NOT NULL,
@@ -366,6 +363,19 @@ CREATE TABLE first_accepts (
     CONSTRAINT first_accepts_scope_kind_check CHECK (scope_kind = ANY (ARRAY['all'::text, 'contest'::text, 'course'::text]))
 ) WITH (fillfactor=70);
 
+CREATE TABLE grading_changes (
+    id uuid NOT NULL DEFAULT gen_random_uuid(),
+    tenant text COLLATE "C" NOT NULL,
+    problem_id text COLLATE "C" NOT NULL,
+    course_id text COLLATE "C" NOT NULL,
+    contest_id text COLLATE "C" NOT NULL,
+    queued_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    due_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    CONSTRAINT grading_changes_pkey PRIMARY KEY (id)
+);
+CREATE INDEX grading_changes_by_grading ON grading_changes USING btree (tenant, problem_id, course_id, contest_id);
+CREATE INDEX grading_changes_by_time ON grading_changes USING btree (due_at);
+
 CREATE TABLE grading_confirmations (
     version_id uuid NOT NULL,
     course_id text COLLATE "C" NOT NULL,
@@ -373,6 +383,15 @@ CREATE TABLE grading_confirmations (
     condition jsonb NOT NULL,
     CONSTRAINT grading_confirmations_pkey PRIMARY KEY (version_id, course_id, contest_id, condition),
     CONSTRAINT grading_confirmations_version_id_fkey FOREIGN KEY (version_id) REFERENCES problem_versions(id) ON DELETE CASCADE
+);
+
+CREATE TABLE gradings (
+    tenant text COLLATE "C" NOT NULL,
+    problem_id text COLLATE "C" NOT NULL,
+    course_id text COLLATE "C" NOT NULL,
+    contest_id text COLLATE "C" NOT NULL,
+    has_unchecked_driver boolean NOT NULL DEFAULT false,
+    CONSTRAINT gradings_pkey PRIMARY KEY (tenant, problem_id, course_id, contest_id)
 );
 
 CREATE TABLE hand_ins (
@@ -712,9 +731,13 @@ CREATE TABLE problem_scales (
     group_points numeric[],
     adds_best_groups boolean NOT NULL,
     have_groups_changed boolean NOT NULL DEFAULT false,
-    goes_by_groups boolean NOT NULL GENERATED ALWAYS AS (COALESCE(cardinality(group_points), 0) > 1 AND (adds_best_groups OR have_groups_changed)) STORED,
-    CONSTRAINT problem_scales_pkey PRIMARY KEY (tenant, problem_id)
+    scope_kind text COLLATE "C" NOT NULL DEFAULT 'all'::text,
+    scope_id text COLLATE "C" NOT NULL DEFAULT ''::text,
+    created_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    goes_by_groups boolean NOT NULL GENERATED ALWAYS AS (adds_best_groups OR have_groups_changed AND COALESCE(cardinality(group_points), 0) > 1) STORED,
+    CONSTRAINT problem_scales_pkey PRIMARY KEY (tenant, problem_id, scope_kind, scope_id)
 );
+CREATE INDEX problem_scales_by_scope ON problem_scales USING btree (tenant, scope_kind, scope_id);
 
 CREATE TABLE problem_stats (
     tenant text COLLATE "C" NOT NULL,
@@ -748,6 +771,7 @@ CREATE TABLE problem_versions (
     details jsonb NOT NULL DEFAULT '{}'::jsonb,
     is_scored boolean NOT NULL GENERATED ALWAYS AS (definition ? 'groups'::text) STORED,
     languages jsonb GENERATED ALWAYS AS (definition -> 'languages'::text) STORED,
+    fingerprint bytea NOT NULL GENERATED ALWAYS AS (sha256(decode(replace(((definition - 'solutions'::text - 'skipped_solutions'::text)::text) || COALESCE(details ->> 'online_judge'::text, 'false'::text), chr(92), chr(92) || chr(92)), 'escape'::text))) STORED,
     CONSTRAINT problem_versions_pkey PRIMARY KEY (id),
     CONSTRAINT problem_versions_tenant_problem_id_number_key UNIQUE (tenant, problem_id, number),
     CONSTRAINT problem_versions_number_check CHECK (number > 0)
@@ -997,6 +1021,7 @@ CREATE TABLE submissions (
     max_score numeric,
     group_scores jsonb,
     is_disqualified boolean NOT NULL DEFAULT false,
+    backdated_to timestamp with time zone,
     CONSTRAINT submissions_pkey PRIMARY KEY (id),
     CONSTRAINT submissions_idempotency UNIQUE (tenant, idempotency_key),
     CONSTRAINT submissions_lane_fkey FOREIGN KEY (lane) REFERENCES lanes(name),

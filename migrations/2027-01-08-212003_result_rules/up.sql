@@ -113,23 +113,28 @@ $$;
 grant execute on function best_result(problem_scales, numeric[], numeric[], jsonb[]) to public;
 
 create or replace function note_changed_evidence() returns trigger language plpgsql as $$
+declare
+    changed record;
 begin
+    if tg_op = 'DELETE' then
+        changed := old;
+    else
+        changed := new;
+    end if;
     insert into grading_changes (tenant, problem_id, course_id, contest_id)
     select tenant, problem_id, course_id, contest_id
     from gradings
-    where (tenant, problem_id) = (old.tenant, old.problem_id)
-        and (course_id in ('', old.course_id) and contest_id in ('', old.contest_id) or has_unchecked_driver);
+    where (tenant, problem_id) = (changed.tenant, changed.problem_id)
+        and (course_id in ('', changed.course_id) and contest_id in ('', changed.contest_id) or has_unchecked_driver);
     return null;
 end
 $$;
 
 create or replace function note_changed_problem() returns trigger language plpgsql as $$
 declare
-    version uuid := new.id;
+    changed constant jsonb := to_jsonb(new);
+    version constant uuid := coalesce(changed ->> 'version_id', changed ->> 'id');
 begin
-    if tg_table_name = 'verifications' then
-        version := new.version_id;
-    end if;
     insert into grading_changes (tenant, problem_id, course_id, contest_id)
     select tenant, problem_id, course_id, contest_id
     from gradings
@@ -315,9 +320,9 @@ create or replace trigger counted_scores_scaled
     execute function note_scope_scale();
 
 create or replace trigger submissions_graded
-    after update of verdict_generation, verdict, excluded_at on submissions
+    after insert or update of state, verdict, excluded_at on submissions
     for each row
-    when (new.verdict is not null and new.tenant not like '~%')
+    when (new.state = 'judged' and new.tenant not like '~%')
     execute function note_changed_evidence();
 
 create or replace trigger accepted_submissions_graded
@@ -345,6 +350,7 @@ create or replace view result_entries as
 select
     e.*,
     choice.submitted_at as chosen_submitted_at,
+    choice.chosen_at,
     coalesce(choice.submission_id = e.id, false) as is_chosen,
     choice.submission_id is not null and choice.submission_id is distinct from e.id as is_replaced,
     coalesce(choice.is_withheld, false) as is_withheld
@@ -377,7 +383,7 @@ from (
 -- `offset 0` keeps this a lookup by key.
 left join lateral (
     select
-        c.submission_id, c.submitted_at,
+        c.submission_id, c.submitted_at, c.chosen_at,
         c.released_generation is null or exists (
             select from submissions s where s.id = c.submission_id and s.verdict_generation <> c.released_generation
             offset 0

@@ -19,6 +19,7 @@ const CATCHING: &[(&str, &[&str])] = &[
     ("pel_reaper", &["catch_item(self.inspect_and_take("]),
     ("reconciler", &["isolation::limited(&engine.pool,"]),
     ("rejudge_runner", &["catch_item(async { prepare(", "suspended.step(replay.id", "caught(shadows::"]),
+    ("grading_reviewer", &["catch_item(review::run("]),
     ("user_change_finisher", &["catch_item(user_changes::step("]),
     ("verification_runner", &["catch_item(verify::advance(", "catch_item(step(session"]),
     ("job_scheduler", &["catch_item(task.run("]),

@@ -34,7 +34,7 @@ query! {
         /// The deadline, such as `2030-01-31T12:00:00Z`. Only submissions that were made before this time count.
         #[param(value_type = Option<String>)]
         to: Option<DateTime<Utc>> = time(),
-        /// Whether a submission that arrived after `to` counts if its `submitted_at` is before it. The default is true.
+        /// Whether a submission's time is its `submitted_at`, if that's before its arrival. The default is true.
         trust_submitted_at: Option<bool> = boolean(),
     }
 }

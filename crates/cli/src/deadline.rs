@@ -8,8 +8,8 @@ pub(super) struct Deadline {
     /// Include only submissions that were made before this time, such as 2030-01-31T20:00:00+08:00.
     #[arg(long, visible_alias = "deadline", value_name = "TIME", value_parser = time_with_offset)]
     pub(super) to: Option<DateTime<Utc>>,
-    /// Include a submission that arrived after the deadline if the `submitted_at` in its request is before it. Set this
-    /// to false to go by the time of arrival alone.
+    /// Take a submission's time from the `submitted_at` in its request, if that's before its arrival. Set this to false
+    /// to go by the time of arrival alone.
     #[arg(long, value_name = "BOOL", action = ArgAction::Set, default_value_t = true)]
     #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     pub(super) trust_submitted_at: bool,

@@ -46,10 +46,10 @@ pub(super) async fn read(
     let accepted = if drivers.is_empty() {
         Vec::new()
     } else {
-        again(async || standings::passed_languages(pool, tenant, &version.problem_id).await).await?
+        again(async || standings::passed_languages(pool, tenant, &version.problem_id, version.id).await).await?
     };
     let filter = key.result_filter();
-    let students = again(async || standings::count_students(pool, tenant, &filter).await).await?;
+    let students = again(async || standings::count_students(pool, tenant, &filter, version.id).await).await?;
     Ok(Evidence {
         case_names: definition.cases.clone(),
         drivers,

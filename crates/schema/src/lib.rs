@@ -443,6 +443,7 @@ diesel::table! {
         id -> Uuid,
         group_scores -> Nullable<Jsonb>,
         is_disqualified -> Bool,
+        backdated_to -> Nullable<Timestamptz>,
     }
 }
 
@@ -462,6 +463,9 @@ pub mod submissions {
 
     pub use super::submissions_rest::is_disqualified;
     impl diesel::SelectableExpression<table> for is_disqualified {}
+
+    pub use super::submissions_rest::backdated_to;
+    impl diesel::SelectableExpression<table> for backdated_to {}
 }
 
 diesel::table! {

@@ -13,6 +13,7 @@ use judge_relay_store::reports::result_table::sources;
 use serde_json::json;
 use uuid::Uuid;
 
+use crate::db::migrations::{redo_result_rules, undo_result_rules};
 use crate::harness::command::run;
 use crate::harness::database::TestDatabase;
 use crate::harness::problems::upload_pairs;
@@ -143,7 +144,9 @@ async fn a_class_that_an_earlier_release_graded_exports_the_graded_files() {
             }
         }
     }
+    undo_result_rules(&database.client).await;
     database.execute(include_str!("../../../migrations/2027-01-05-215618_earlier_gradings/up.sql")).await;
+    redo_result_rules(&database).await;
     let ours = "select score ->> 'points' from hand_ins, jsonb_array_elements(earlier_scores) score
                 where user_id = 'worse final' and score ->> 'points' is not null order by 1";
     assert_eq!(database.rows(ours).await, ["3", "5"]);
@@ -216,7 +219,7 @@ async fn large_sources_are_read_a_few_at_a_time() {
     let database = TestDatabase::fresh().await;
     let ids: Vec<Uuid> = database.submit(3).await.into_iter().map(|id| id.0).collect();
     database.execute("update judge_requests set body = repeat('x', 1 << 20)").await;
-    assert_eq!(sources::read(&database.pool, TENANT, &ids).await.unwrap().len(), 2);
+    assert_eq!(sources::read(&database.pool, TENANT, &ids, true).await.unwrap().len(), 2);
 }
 
 #[tokio::test]

@@ -107,7 +107,7 @@ async fn no_table_is_forgotten() {
     const ERASED: &str = "
         accepted_submissions.submission_id accepted_submissions.user_id counted_scores.submission_id
         counted_scores.user_id counter_moves.user_ids crash_suspects.submission_id dead_letters.submission_id
-        expired_submission_times.submission_id first_accepts.user_id hand_ins.submission_id hand_ins.user_id
+        first_accepts.user_id hand_ins.submission_id hand_ins.user_id
         chosen_submissions.submission_id chosen_submissions.user_id imported_submissions.submission_id
         judge_attempts.submission_id judge_requests.submission_id rejudge_keys.submission_id results.submission_id
         scope_user_stats.user_id submission_changes.submission_ids submission_search.submission_id
@@ -153,7 +153,7 @@ async fn no_table_keeps_the_user() {
          select tenant, problem_id, user_id, submission_id, submitted_at, contest_id, course_id, 1, 1
          from accepted_submissions where course_id = 'old';
          insert into chosen_submissions
-         values ('{TENANT}', 'cs1', '', 'problem', '{MARK}', '{judged}', now(), now(), false);
+         values ('{TENANT}', 'cs1', '', 'problem', '{MARK}', '{judged}', now(), now(), 1);
          insert into hand_ins values ('{TENANT}', 'cs1', '', 'problem', '{MARK}', null, now());
          insert into disqualifications values (gen_random_uuid(), '{TENANT}', '{MARK}', '', 'cs1', null, 'ann');
          insert into unfinished_user_changes
@@ -171,7 +171,6 @@ async fn no_table_keeps_the_user() {
 
     erase(&database, USER).await;
     assert_eq!(tables_with_mark(&database).await, NOTHING);
-    assert_eq!(database.row("select count(*) from expired_submission_times").await, "0");
     assert_eq!(reconciliation::read(&database.pool).await.unwrap().committed, 2, "only the expired ones count");
 
     let audit = "select actor, sum((details ->> 'count')::int) from operator_actions

@@ -120,6 +120,8 @@ pub async fn read(pool: &Pool, tenant: &str, key: &GradingKey) -> StoreResult<Ve
 pub struct NewHandIn {
     pub user_id: String,
     pub submission_id: Option<Uuid>,
+    /// Whether it's withheld whatever a review may find.
+    pub is_withheld: bool,
     pub details: String,
 }
 
@@ -136,6 +138,7 @@ pub async fn store(
         user_ids = Vec::from_iter(hand_ins.iter().map(|one| one.user_id.as_str())),
         submission_ids = Vec::from_iter(hand_ins.iter().map(|one| one.submission_id)),
         queue = reviews::queue(tenant, key),
+        withheld = Vec::from_iter(hand_ins.iter().filter(|one| one.is_withheld).map(|one| one.user_id.as_str())),
         details = Vec::from_iter(hand_ins.iter().map(|one| one.details.as_str())),
         cleared_version,
         tenant,

@@ -1,4 +1,4 @@
--- Returns the languages in which one of the newest submissions of a problem is accepted, unless that's outdated.
+-- Returns the languages in which a version with this one's fingerprint has accepted one of the newest submissions.
 
 with spellings as (
     select distinct request_language(r.body) as name
@@ -16,7 +16,12 @@ with spellings as (
         where submission_id = s.id and generation = s.verdict_generation
         offset 0
     ) r
-    where s.verdict = 'accepted' and not is_outdated(r.problem_version, {tenant}, {problem_id})
+    where s.verdict = 'accepted' and r.problem_version = any(array(
+        select other.id
+        from problem_versions this
+        join problem_versions other using (tenant, problem_id, fingerprint)
+        where this.id = {version}
+    ))
 )
 
 select distinct language_of(name) from spellings where name is not null

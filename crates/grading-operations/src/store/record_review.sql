@@ -17,9 +17,10 @@ given as materialized (
 
     -- A grading that was stored without its details has nothing to review.
     union all
-    select submission_id, null, (select verdict_generation from submissions s where s.id = h.submission_id), false
-    from hand_ins h
-    where {of_grading} and details is null
+    select s.id, null, s.verdict_generation, false
+    from (select * from chosen_submissions where {of_grading}) c
+    cross join lateral (select id, verdict_generation from submissions where id = c.submission_id offset 0) s
+    where not exists (select from hand_ins where submission_id = s.id and details is not null offset 0)
 ),
 
 cleared as (

@@ -1,7 +1,7 @@
 //! The queue of stored gradings whose evidence has changed, and the decisions of their reviews.
 
 use chrono::{DateTime, Utc};
-use diesel_async::RunQueryDsl;
+use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_store::db::sql::{Sql, sql, sql_file};
 use judge_relay_store::{Pool, StoreResult};
 use uuid::Uuid;
@@ -80,6 +80,14 @@ pub async fn record(pool: &Pool, tenant: &str, key: &GradingKey, changes: &[Uuid
         has_unchecked_driver = review.has_unchecked_driver,
         of_grading = key.of_grading(tenant)
     );
-    statement.execute(&mut pool.get().await?).await?;
-    Ok(())
+    // With the lock, the statement sees what another review has just recorded.
+    let lock = sql!("select from gradings where {of_grading} for update", of_grading = key.of_grading(tenant));
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            lock.execute(connection).await?;
+            statement.execute(connection).await?;
+            Ok(())
+        })
+        .await
 }

@@ -92,8 +92,8 @@ pub async fn checker_failures(pool: &Pool, id: Uuid, generation: i32) -> StoreRe
 }
 
 /// As the submissions name them.
-pub async fn passed_languages(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<Vec<String>> {
-    let statement = sql_file!("passed_languages.sql", tenant, problem_id);
+pub async fn passed_languages(pool: &Pool, tenant: &str, problem_id: &str, version: Uuid) -> StoreResult<Vec<String>> {
+    let statement = sql_file!("passed_languages.sql", tenant, problem_id, version);
     Ok(statement.load(&mut pool.get().await?).await?)
 }
 
@@ -104,9 +104,15 @@ row! {
     }
 }
 
-/// Counts the students of the filter's problem and scope who have a verdict that isn't outdated.
-pub async fn count_students(pool: &Pool, tenant: &str, filter: &ResultFilter) -> StoreResult<StudentCounts> {
+/// Counts the students of the filter's problem and scope who have a verdict from this version, or one with its
+/// fingerprint.
+pub async fn count_students(
+    pool: &Pool,
+    tenant: &str,
+    filter: &ResultFilter,
+    version: Uuid,
+) -> StoreResult<StudentCounts> {
     let statement =
-        sql_file!("students.sql", problem_id = &filter.problem_id, in_scope = filter.in_scope(tenant), tenant);
+        sql_file!("students.sql", problem_id = &filter.problem_id, in_scope = filter.in_scope(tenant), version);
     Ok(statement.get_result(&mut pool.get().await?).await?)
 }

@@ -2,6 +2,8 @@
 -- we've written for a student stay. A hand-in whose submission has just been deleted is left out.
 --
 -- Another submission than before is withheld until the review that this queues.
+--
+-- `withheld`: the users whose grades are withheld even if their submission is the same
 
 with given as (
     select
@@ -57,4 +59,7 @@ set
     submission_id = excluded.submission_id,
     submitted_at = excluded.submitted_at,
     chosen_at = excluded.chosen_at,
-    released_generation = case when earlier.submission_id = excluded.submission_id then earlier.released_generation end
+    released_generation = case
+        when earlier.submission_id = excluded.submission_id and earlier.user_id <> all({withheld}::text[])
+            then earlier.released_generation
+    end

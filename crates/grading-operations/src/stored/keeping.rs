@@ -71,6 +71,7 @@ pub(crate) async fn store(
         let row = NewHandIn {
             user_id: user.clone(),
             submission_id: hand_in.submission_id,
+            is_withheld: details.hand_in.why_withheld().is_some(),
             details: json!(details).to_string(),
         };
         new.insert(user.as_str(), row);

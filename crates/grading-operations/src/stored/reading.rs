@@ -141,7 +141,7 @@ pub async fn read(session: Session<'_>, key: &GradingKey, options: &ReadOptions)
 
     // An outdated verdict still shows the grade that it has given, but only a current one goes into a gradebook.
     let mut outdated = BTreeSet::new();
-    for one in graded.iter_mut().filter(|one| one.withheld == Some(Withheld::Outdated)) {
+    for one in graded.iter_mut().filter(|one| one.withheld == Some(Withheld::Outdated) && !one.is_excluded) {
         outdated.insert(one.id);
         one.withheld.take_if(|_| gradebook.is_none() && released.contains(&one.id));
     }
@@ -166,6 +166,8 @@ pub async fn read(session: Session<'_>, key: &GradingKey, options: &ReadOptions)
         FeedbackFor::Nobody => Feedback::default(),
         _ => writer.write(graded.iter().filter(|one| options.feedback_for.includes(one)), verdicts),
     };
+    // The cases of an outdated verdict may have had other names.
+    graded.retain(|one| !outdated.contains(&one.id));
     let problem = GradedProblem {
         problem_id: key.problem_id.clone(),
         name: names.get(NameKind::Problem, &key.problem_id).map(str::to_owned),

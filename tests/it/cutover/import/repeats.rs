@@ -82,7 +82,7 @@ async fn retention_deletes_what_the_dry_run_names_and_nothing_counts_again() {
     database.judged(live("3", "cy"), "WrongAnswer").await;
     database.publish_the_rest().await;
     let aged = "update submissions set created_at = to_timestamp(1720003600), updated_at = to_timestamp(1720003600);
-                update submission_keys set submitted_at = to_timestamp(1720000002);
+                update submissions set backdated_to = to_timestamp(1720000002);
                 update outbox_events set published_at = to_timestamp(1720000003)";
     database.execute(aged).await;
     retention::sweep(&database.pool, &keep, 100).await.1.unwrap();

@@ -64,6 +64,23 @@ pub async fn restore_leftovers(client: &Client) {
     }
 }
 
+/// Takes away what the results need, so that a test can undo an earlier migration of their tables.
+pub async fn undo_result_rules(client: &Client) {
+    for down in [
+        include_str!("../../../../migrations/2027-01-08-212003_result_rules/down.sql"),
+        include_str!("../../../../migrations/2027-01-08-212002_result_rows/down.sql"),
+        include_str!("../../../../migrations/2027-01-08-212001_result_columns/down.sql"),
+    ] {
+        rows(client, down).await;
+    }
+}
+
+/// Migrates the rows that a test has stored since [`undo_result_rules`].
+pub async fn redo_result_rules(database: &TestDatabase) {
+    database.execute("delete from __diesel_schema_migrations where version like '2027010821200_'").await;
+    assert_eq!(migrations::run(&database.stores.database_url).await.unwrap().len(), 3);
+}
+
 /// Lets a replica on this host look alive for ten minutes: at any time, one of its rows has a fresh heartbeat.
 pub async fn register_replica(database: &TestDatabase, host: &str, version: &str) {
     let register = format!(

@@ -7,7 +7,7 @@ use judge_relay_store::delivery::submissions::NewSubmission;
 use uuid::Uuid;
 
 use super::scoped;
-use crate::db::migrations::restore_leftovers;
+use crate::db::migrations::{redo_result_rules, restore_leftovers, undo_result_rules};
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::finish;
 
@@ -71,6 +71,45 @@ async fn submissions_of_one_statement_keep_their_order_whatever_their_keys() {
     assert_eq!(database.first().await, "ann f");
 }
 
+/// Bob's submission arrives first, but Ann has made hers earlier.
+async fn with_late_delivery() -> (TestDatabase, SubmissionId) {
+    let database = TestDatabase::fresh().await;
+    database.judged(by("bob"), "Accepted").await;
+    let mut late = by("ann");
+    late.options.submitted_at = "2020-01-01T00:00:00Z".parse().ok();
+    let ann = database.submit_all(&[late]).await[0];
+    (database, ann)
+}
+
+#[tokio::test]
+async fn a_late_delivery_wins_by_its_own_time_and_the_views_show_its_arrival() {
+    let (database, ann) = with_late_delivery().await;
+    assert_eq!(database.first().await, "bob t");
+    database.accept(ann).await;
+    assert_eq!(database.first().await, "ann f");
+    let by_arrival = "select user_id from first_accepts_now where scope_id = 'contest' order by arrived_at";
+    assert_eq!(database.rows(by_arrival).await, ["bob", "ann"]);
+    database.judged_again(ann, "WrongAnswer").await;
+    assert_eq!(database.first().await, "bob f");
+}
+
+#[tokio::test]
+async fn the_upgrade_keeps_a_first_solve_by_arrival_even_after_a_rejudge() {
+    let (database, ann) = with_late_delivery().await;
+    database.accept(ann).await;
+    undo_result_rules(&database.client).await;
+    database
+        .execute(
+            "update accepted_submissions set submitted_at = s.created_at from submissions s where s.id = submission_id",
+        )
+        .await;
+    redo_result_rules(&database).await;
+    database.judged_again(ann, "Accepted").await;
+    assert_eq!(database.row("select user_id from first_solves_now where scope_id = 'contest'").await, "bob");
+    let in_time = "select source from result_entries where submitted_at < '2021-01-01' order by 1";
+    assert_eq!(database.rows(in_time).await, ["accept", "submission"], "it still meets its deadline");
+}
+
 #[tokio::test]
 async fn a_rejudge_moves_the_first_solve_both_ways_and_no_balloon() {
     let database = TestDatabase::fresh().await;
@@ -107,6 +146,7 @@ async fn accepts_of_the_previous_version_are_migrated() {
     database.accept(ann).await;
     counters::sum(&database.pool, 1_000).await.unwrap();
     database.judged(by("expired"), "Accepted").await;
+    undo_result_rules(&database.client).await;
     restore_leftovers(&database.client).await;
     // Scales depend on scores, and scores depend on exclusions.
     database.execute(include_str!("../../../../migrations/2027-01-05-212000_problem_scales/down.sql")).await;

@@ -5,6 +5,7 @@ use std::assert_matches;
 use judge_relay::actors::operator::rejudge_runner::pass;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::audit::Answered;
+use judge_relay_store::operator::exclusions::{self, ExclusionChange, ExclusionOrder};
 use judge_relay_store::operator::rejudge_batches as batches;
 use judge_relay_store::operator::rejudge_batches::shadows::{Choice, Unfinished};
 use judge_relay_store::operator::rejudge_batches::{BatchRow, Control, NewBatch, differences, shadows};
@@ -41,12 +42,16 @@ pub(super) async fn changes_its_mind(relay: &TestApp<ByHand>, ids: &[SubmissionI
 }
 
 async fn make(relay: &TestApp<ByHand>, problem: &str) -> Uuid {
+    make_for(relay, Selection { problem_id: Some(problem.to_owned()), ..Selection::default() }).await
+}
+
+async fn make_for(relay: &TestApp<ByHand>, selection: Selection) -> Uuid {
     let batch = NewBatch {
         id: Uuid::now_v7(),
         tenant: TENANT.to_owned(),
         reason: None,
         created_by: "ann".to_owned(),
-        selection: Selection { problem_id: Some(problem.to_owned()), ..Selection::default() },
+        selection,
         patch: None,
         lane: "rejudge".to_owned(),
         open_max: 100,
@@ -160,6 +165,22 @@ async fn what_was_rejudged_or_cancelled_meanwhile_is_left_out_and_reported() {
     let last = "select max(last_generation) from submissions where tenant = 'tenant'";
     assert_eq!(relay.database.row(last).await, "2", "nobody was judged a third time");
     assert_eq!(relay.standing(waiting).await, "cancelled 0 ∅");
+}
+
+#[actix::test]
+async fn an_exclusion_does_not_overtake_a_submission_that_was_already_cancelled() {
+    let relay = &TestApp::builder().by_hand().await;
+    let id = relay.submit_item(with_source("// verdict: wa")).await;
+    relay.database.cancel(id).await;
+    let batch = make_for(relay, Selection { ids: Some(vec![id.0]), ..Selection::default() }).await;
+    run_until(relay, batch, "compared").await;
+    for change in [ExclusionChange::Exclude, ExclusionChange::Include] {
+        let order = ExclusionOrder { change, tenant: TENANT, by: "ann", reason: None, target: "one" };
+        exclusions::change(&relay.database.pool, &[id], &order).await.unwrap();
+    }
+    apply(relay, batch, &[]).await;
+    let batch = run_until(relay, batch, "done").await;
+    assert_eq!((batch.items.applied, batch.items.overtaken), (1, 0), "{batch:#?}");
 }
 
 #[actix::test]

@@ -9,6 +9,7 @@ use crate::harness::app::{Processes, TestApp};
 use crate::harness::cases::run_cases;
 use crate::harness::course::course_site;
 use crate::harness::problems::{upload_zip, zip_of};
+use crate::harness::wait::until_equal;
 
 const ZERO: &str = "print(0)";
 
@@ -21,10 +22,12 @@ async fn grades_wait_for_a_proof_or_a_confirmation() {
             &a_confirmation_lasts_for_its_version_and_course,
             &a_download_without_points_is_confirmed_only_once,
             &a_stored_grading_follows_a_rejudge,
+            &only_a_failing_model_solution_withdraws_the_proof,
+            &an_outdated_grading_shows_what_it_gave,
             &the_whole_course_proves_the_problem,
             &only_a_verdict_of_the_correction_ends_the_mark,
             &deleting_the_problem_releases_no_grade,
-            &a_kept_verdict_gets_the_current_points,
+            &a_kept_verdict_gets_the_points_of_its_course,
             &a_rejudge_may_make_another_try_the_best,
         ],
     )
@@ -97,8 +100,30 @@ async fn a_stored_grading_follows_a_rejudge(site: &TestApp<Processes>) {
     for (case, grade) in [(WRONG_CASE, Value::Null), (RIGHT_CASE, json!(10.0))] {
         class.upload(&[&case[..], &MODEL].concat()).await;
         site.print(&["rejudge", "batch", "--problem", &class.id, "--outdated", "--wait"]);
+        until_equal("the marks", json!([grade.is_null()]), async || marks(site, &class).await).await;
         assert_eq!(stored_grades(site, &class).await, json!([grade]));
-        assert_eq!(marks(site, &class).await, json!([grade.is_null()]));
+    }
+}
+
+async fn only_a_failing_model_solution_withdraws_the_proof(site: &TestApp<Processes>) {
+    let class = Class::new(site, &MODEL).await;
+    class.grade(&download("a.py", &[TWICE]), "").await;
+    class.upload(&[(MODEL[0].0, &format!("# Reviewed.\n{TWICE}"))]).await;
+    let stored = site.read(&address(&class, "report"), "operator").await;
+    assert_eq!(json!([column(&stored, "grade"), stored["outdated"]]), json!([[10.0], false]));
+    class.upload(&[MODEL[0], ("submissions/accepted/other.py", ZERO)]).await;
+    until_equal("the marks", json!([true]), async || marks(site, &class).await).await;
+    let view = format!("select count(*) from best_scores_now where problem_id = '{}'", class.id);
+    assert_eq!(site.database.row(&view).await, "0");
+}
+
+async fn an_outdated_grading_shows_what_it_gave(site: &TestApp<Processes>) {
+    for (first_case, grade) in [(&[][..], json!(10.0)), (&WRONG_CASE, Value::Null)] {
+        let class = Class::new(site, &[first_case, &MODEL].concat()).await;
+        class.grade(&download("a.py", &[TWICE]), "").await;
+        class.upload(&[&RIGHT_CASE[..], &MODEL].concat()).await;
+        let stored = site.read(&address(&class, "report"), "operator").await;
+        assert_eq!(json!([column(&stored, "grade"), stored["outdated"]]), json!([[grade], true]));
     }
 }
 
@@ -133,7 +158,7 @@ async fn deleting_the_problem_releases_no_grade(site: &TestApp<Processes>) {
     }
 }
 
-async fn a_kept_verdict_gets_the_current_points(site: &TestApp<Processes>) {
+async fn a_kept_verdict_gets_the_points_of_its_course(site: &TestApp<Processes>) {
     let class = Class::new(site, &[&WRONG_CASE[..], &MODEL].concat()).await;
     let download = download("a.py", &[TWICE; 2]);
     let kept = column(&class.grade(&download, "").await, "submission_id")[0].as_str().unwrap().to_owned();
@@ -142,9 +167,9 @@ async fn a_kept_verdict_gets_the_current_points(site: &TestApp<Processes>) {
     upload_zip(&site.database.pool, "default", &class.id, &corrected, options).await.unwrap();
     site.print(&["rejudge", "apply", &class.compare(&["--wait"]), "--except", &kept, "--wait"]);
 
-    assert_eq!(stored_grades(site, &class).await, json!([50.0, 100.0]));
+    assert_eq!(stored_grades(site, &class).await, json!([5.0, 10.0]), "the comparison hasn't named the course");
     let results = site.read(&format!("/v1/results?course_id={}", class.id), "operator").await;
-    assert_eq!(json!([results["items"][0]["score"], results["items"][1]["score"]]), json!([50.0, 100.0]));
+    assert_eq!(json!([results["items"][0]["score"], results["items"][1]["score"]]), json!([5.0, 10.0]));
     assert_eq!(column(&class.grade(&download, "").await, "grade"), json!([50.0, 100.0]));
 }
 

@@ -172,7 +172,7 @@ async fn an_operators_action_shows_in_a_shared_table() {
         "insert into rejudge_batches (id, tenant, created_by, selection, lane, open_max)
          values (new_id(), 'judge', 'ann', '{}', 'rejudge', 1)",
         "update rejudge_batches set state = 'done', selected_at = now(), finished_at = now()",
-        "insert into chosen_submissions values ('judge', 'c', '', 'p', 'u001', null, now(), now(), true)",
+        "insert into chosen_submissions values ('judge', 'c', '', 'p', 'u001', null, now(), now(), null)",
         r#"insert into operator_actions (id, actor, action, target, outcome, details)
            values (lpad('', 32, '0')::uuid, 'ann', 'user.erase', 'committed late', 'done', '{"tenant": "judge"}')"#,
     ] {

@@ -37,16 +37,19 @@ struct Known {
 }
 
 impl Known {
+    fn time_in(&self, filter: &ResultFilter) -> DateTime<Utc> {
+        self.stated_at.filter(|_| filter.trust_submitted_at).map_or(self.at, |stated| stated.min(self.at))
+    }
+
     fn counts_in(&self, filter: &ResultFilter) -> bool {
         let matches = |wanted: &Option<String>, own| wanted.as_ref().is_none_or(|wanted| wanted == own);
-        let trusted = self.stated_at.filter(|_| filter.trust_submitted_at);
         (self.is_open || self.kind.is_some())
             && !self.is_excluded
             && matches(&filter.contest_id, self.contest)
             && matches(&filter.course_id, self.course)
             && matches(&filter.user_id, self.user)
             && matches(&filter.problem_id, self.problem)
-            && filter.to.is_none_or(|deadline| self.at < deadline || trusted.is_some_and(|at| at < deadline))
+            && filter.to.is_none_or(|deadline| self.time_in(filter) < deadline)
     }
 }
 
@@ -179,15 +182,18 @@ impl Class {
 
     fn recount(&self, filter: &ResultFilter) -> Vec<Value> {
         let mut users: BTreeMap<&str, BTreeMap<&str, Vec<&Known>>> = BTreeMap::new();
-        for one in self.known.iter().filter(|one| one.counts_in(filter)) {
+        let mut counted = Vec::from_iter(self.known.iter().filter(|one| one.counts_in(filter)));
+        counted.sort_by_key(|one| (one.time_in(filter), one.id.0));
+        for one in counted {
             users.entry(one.user).or_default().entry(one.problem).or_default().push(one);
         }
-        users.iter().map(|(user, problems)| row_of(user, problems)).collect()
+        users.iter().map(|(user, problems)| row_of(user, problems, filter)).collect()
     }
 
     async fn assert_views_agree(&self) {
         let mut cells = Vec::new();
-        for row in self.table(&ResultFilter { course_id: Some("a".into()), ..ResultFilter::default() }).await {
+        let filter = ResultFilter { course_id: Some("a".into()), trust_submitted_at: true, ..ResultFilter::default() };
+        for row in self.table(&filter).await {
             cells.extend(row.cells.values().filter_map(|cell| cell.submission_id).map(|id| id.to_string()));
         }
         cells.sort();
@@ -200,8 +206,8 @@ impl Class {
     }
 }
 
-fn row_of(user: &str, problems: &BTreeMap<&str, Vec<&Known>>) -> Value {
-    let cells: BTreeMap<_, _> = problems.iter().map(|(problem, all)| (problem, cell_of(all))).collect();
+fn row_of(user: &str, problems: &BTreeMap<&str, Vec<&Known>>, filter: &ResultFilter) -> Value {
+    let cells: BTreeMap<_, _> = problems.iter().map(|(problem, all)| (problem, cell_of(all, filter))).collect();
     json!({
         "user_id": user,
         "user_name": null,
@@ -213,19 +219,19 @@ fn row_of(user: &str, problems: &BTreeMap<&str, Vec<&Known>>) -> Value {
     })
 }
 
-fn cell_of(all: &[&Known]) -> Value {
+fn cell_of(all: &[&Known], filter: &ResultFilter) -> Value {
     let accepted = all.iter().position(|one| one.kind == Some("Accepted"));
     let score = all.iter().filter_map(|one| one.score).reduce(f64::max);
     let best = if score.is_some() { all.iter().position(|one| one.score == score) } else { accepted };
     let before = &all[..best.unwrap_or(all.len())];
     json!({
         "solved": accepted.is_some(),
-        "solved_at": accepted.map(|index| all[index].at),
+        "solved_at": accepted.map(|index| all[index].time_in(filter)),
         "score": score,
         "max_score": score.map(|_| 100.0),
         "combined": false,
         "submission_id": best.map(|index| all[index].id),
-        "submitted_at": best.map(|index| all[index].at),
+        "submitted_at": best.map(|index| all[index].time_in(filter)),
         "expired": false,
         "attempts": before.iter().filter(|one| one.kind.is_some_and(|kind| kind != "CompileError")).count(),
         "unjudged": all.iter().any(|one| one.is_open),

@@ -7,10 +7,13 @@ use judge_relay_operations::reports::sources::Extent;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_store::operator::exclusions::{self, ExclusionChange, ExclusionOrder};
+use judge_relay_store::operator::rejudge_batches::shadows::{self, Choice, Unfinished};
+use judge_relay_store::operator::rejudge_batches::{self, NewBatch};
 use judge_relay_store::problems::deletion;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::db::migrations::{redo_result_rules, undo_result_rules};
 use crate::harness::database::TestDatabase;
 use crate::harness::problems::{upload_zip, zip_of_pairs};
 use crate::harness::seed::{TENANT, incoming};
@@ -27,15 +30,43 @@ struct Task {
 impl Task {
     async fn new(points: &str, mode: ScoreMode) -> Task {
         let mut task = Task { database: TestDatabase::fresh().await, groups: Vec::new(), ids: Vec::new() };
-        task.upload(points, mode).await;
+        task.reuse(points, mode).await;
         task
     }
 
+    /// Also moves the course to the new points.
     async fn upload(&mut self, points: &str, mode: ScoreMode) {
+        self.reuse(points, mode).await;
+        self.rejudge(json!({"course_id": "cs1"}), false).await;
+    }
+
+    /// Creates a batch that no actor works on.
+    async fn rejudge(&self, selection: Value, is_shadow: bool) -> Uuid {
+        let batch = NewBatch {
+            id: Uuid::now_v7(),
+            tenant: TENANT.to_owned(),
+            reason: None,
+            created_by: "ann".to_owned(),
+            selection: serde_json::from_value(selection).unwrap(),
+            patch: None,
+            lane: "rejudge".to_owned(),
+            open_max: 1,
+            is_shadow,
+            repeat: 1,
+            include_queued: None,
+            idempotency_key: None,
+        };
+        rejudge_batches::create(&self.database.pool, &batch).await.unwrap();
+        batch.id
+    }
+
+    /// Returns the upload's warnings.
+    async fn reuse(&mut self, points: &str, mode: ScoreMode) -> Vec<String> {
         let options = UploadOptions { points: Some(points.to_owned()), score_mode: Some(mode), ..Default::default() };
         let zip = zip_of_pairs(&[("1", "1"), ("2", "2")]);
         let uploaded = upload_zip(&self.database.pool, TENANT, "p", &zip, options).await.unwrap();
         self.groups = uploaded.current.groups.into_iter().map(|group| (group.name, group.points)).collect();
+        uploaded.warnings
     }
 
     /// Judges a submission that earns these points in the groups. Its source is its number, from 0.
@@ -169,4 +200,64 @@ async fn a_group_that_gets_points_counts_only_with_full_marks() {
     task.earn(&[0.0, 70.0]).await;
     task.upload("1=30,2=70", Max).await;
     task.assert_result("100 100", &[1]).await;
+}
+
+#[tokio::test]
+async fn a_course_keeps_its_points_until_a_rejudge_names_it() {
+    let mut task = Task::new("10", Max).await;
+    task.earn(&[5.0]).await;
+    let warnings = task.reuse("100", Max).await;
+    assert!(warnings.concat().contains("rejudge batch --problem p --course cs1 --outdated"), "{warnings:?}");
+    task.earn(&[80.0]).await;
+    task.earn_in("other", &[20.0]).await;
+    task.assert_result("8 10", &[1]).await;
+    let others = "select scope_id, score, max_score from best_scores_now where scope_id <> 'cs1' order by 1";
+    assert_eq!(task.database.rows(others).await, [" 80 100", "other 20 100"]);
+
+    task.rejudge(json!({"problem_id": "p"}), false).await;
+    task.rejudge(json!({"course_id": "cs1", "user_id": "ann"}), false).await;
+    task.rejudge(json!({"course_id": "cs1", "problem_id": "q"}), false).await;
+    let comparison = task.rejudge(json!({"course_id": "cs1"}), true).await;
+    task.assert_result("8 10", &[1]).await;
+    task.database.execute("update rejudge_batches set state = 'compared' where is_shadow").await;
+    let pool = &task.database.pool;
+    shadows::apply(pool, TENANT, comparison, Choice::Except(&[]), Unfinished::Refuse, "ann").await.unwrap();
+    task.assert_result("80 100", &[1]).await;
+}
+
+#[tokio::test]
+async fn a_course_keeps_its_groups_and_its_score_mode() {
+    let mut task = Task::new("1=30,2=70", MaxSubtask).await;
+    task.earn(&[30.0, 0.0]).await;
+    task.earn(&[0.0, 35.0]).await;
+    task.reuse("1=1,2=1", Max).await;
+    task.assert_result("65 100", &[0, 1]).await;
+    task.earn(&[0.0, 1.0]).await;
+    task.assert_result("100 100", &[0, 2]).await;
+}
+
+#[tokio::test]
+async fn scores_with_the_same_other_groups_are_combined() {
+    let mut task = Task::new("100", MaxSubtask).await;
+    task.earn(&[10.0]).await;
+    task.reuse("1=4,2=6", MaxSubtask).await;
+    task.earn(&[4.0, 0.0]).await;
+    task.earn(&[0.0, 3.0]).await;
+    task.assert_result("70 100", &[1, 2]).await;
+    task.reuse("1=6,2=4", MaxSubtask).await;
+    task.earn(&[6.0, 0.0]).await;
+    task.assert_result("70 100", &[1, 2]).await;
+}
+
+#[tokio::test]
+async fn the_upgrade_gives_a_course_the_points_of_its_first_score() {
+    let mut task = Task::new("1=3,2=7", MaxSubtask).await;
+    task.earn(&[3.0, 0.0]).await;
+    task.upload("1=50,2=50", MaxSubtask).await;
+    task.earn(&[0.0, 25.0]).await;
+    task.assert_result("75 100", &[0, 1]).await;
+    undo_result_rules(&task.database.client).await;
+    redo_result_rules(&task.database).await;
+    let view = "select score, max_score from best_scores_now where scope_id = 'cs1'";
+    assert_eq!(task.database.row(view).await, "6.5 10");
 }

@@ -173,7 +173,10 @@ pub(super) const COUNTERS: &[&str] = &[
              from scoped where scope_id is not null and counted_verdict is not null group by 1, 2, 3, 4) a
          using (tenant, scope_kind, scope_id, user_id)) c
      where kept <> anew and not exists (select 1 from sweeps where kind = 'submissions' and removed > 0)",
-    "with counted as (select * from submissions where excluded_at is null), scoped as (
+    "with counted as (
+         select * from submissions where excluded_at is null
+           and id not in (select id from result_entries where source = 'submission' and (is_replaced or is_withheld))
+     ), scoped as (
          select tenant, 'all' as scope_kind, '' as scope_id, user_id, problem_id, counted_verdict from counted
          union all
          select tenant, 'contest', contest_id, user_id, problem_id, counted_verdict from counted
@@ -189,9 +192,16 @@ pub(super) const COUNTERS: &[&str] = &[
        and not exists (select 1 from sweeps where kind = 'submissions' and removed > 0)",
     // First to solve goes by the time of submission, for each user and among all users.
     "with accepted as (
-         select tenant, scope_kind, scope_id, user_id, problem_id, id, created_at from submissions,
+         select tenant, scope_kind, scope_id, user_id, problem_id, id, coalesce(
+                    -- An accept from before an upgrade keeps its place.
+                    (select submitted_at from accepted_submissions a
+                     where (a.tenant, a.problem_id, a.user_id, a.submission_id) = (s.tenant, s.problem_id, s.user_id, s.id)
+                       and made_at is not null),
+                    backdated_to, created_at) as created_at
+         from submissions s,
                 lateral (values ('all', ''), ('contest', contest_id), ('course', course_id)) scope (scope_kind, scope_id)
          where scope_id is not null and counted_verdict = 'accepted' and excluded_at is null
+           and id not in (select id from result_entries where source = 'submission' and (is_replaced or is_withheld))
      ), anew as (
          select tenant, scope_kind, scope_id, problem_id, coalesce('user ' || user_id, 'all users') as whose,
                 (array_agg(id order by created_at, id))[1] as id, min(created_at) as at

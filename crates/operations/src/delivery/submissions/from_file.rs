@@ -53,6 +53,7 @@ impl Template {
             contest_id: self.contest.clone(),
             course_id: self.course.clone().filter(|_| self.contest.is_none()),
             problem_id: Some(self.problem.clone()),
+            trust_submitted_at: true,
             ..ResultFilter::default()
         }
     }

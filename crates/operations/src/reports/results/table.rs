@@ -69,7 +69,8 @@ pub struct ResultCell {
     /// When the first accepted submission was made.
     pub solved_at: Option<DateTime<Utc>>,
     /// The best score, or null for a pass-fail problem. If the problem's `score_mode` is `max_subtask`, it's the sum of
-    /// the best result for each group. Scores from older versions are converted to the current points.
+    /// the best result for each group. Scores are converted to the points of the contest or course, or else to the
+    /// problem's current points.
     #[schema(value_type = Option<f64>)]
     pub score: Option<Points>,
     pub max_score: Option<f64>,
@@ -87,7 +88,7 @@ pub struct ResultCell {
     pub attempts: Option<i64>,
     /// Whether any submission is pending, judging or parked, including during a rejudge.
     pub unjudged: bool,
-    /// Whether a grading has withheld the user's grade. The cell then has no score and isn't solved.
+    /// Whether a grading withholds the user's grade. The cell then has no score and isn't solved.
     pub withheld: bool,
     /// Whether any submission got its verdict from an older version of the problem, in which case a rejudge may change
     /// the cell. Verdicts that an operator kept when applying a comparison don't count.

@@ -2,7 +2,8 @@
 --
 -- Without `offset 0`, the planner could read all items in a state into a hash table, instead of stopping at the first.
 --
--- A graded hand-in's new verdict shows in the results once it's reviewed, so the batch waits up to 10 seconds for that.
+-- A graded hand-in's new verdict shows in the results once it's reviewed, which may take a verification. The batch
+-- waits up to 10 seconds for that.
 
 update rejudge_batches b
 set
@@ -33,11 +34,21 @@ where b.id = {batch}
             and not exists (select 1 from rejudge_items i where i.batch_id = b.id and i.state = 'waiting' offset 0)
     )
     and not exists (select 1 from rejudge_items i where i.batch_id = b.id and i.state = 'begun' offset 0)
-    and not exists (
-        select 1
-        from grading_changes c
-        where c.tenant = b.tenant
-            and c.queued_at > clock_timestamp() - interval '10 seconds'
-            and c.queued_at <= (select max(updated_at) from rejudge_items where batch_id = {batch})
-        offset 0
-    )
+    and case
+        when exists (select 1 from grading_changes c where c.tenant = b.tenant offset 0) or exists (
+            select 1
+            from verifications v
+            where v.finished_at is null and exists (
+                select 1 from problem_versions p join gradings g using (tenant, problem_id)
+                where p.id = v.version_id and p.tenant = b.tenant
+                offset 0
+            )
+            offset 0
+        ) then not exists (
+            select 1
+            from rejudge_items i
+            where i.batch_id = b.id and i.updated_at > clock_timestamp() - interval '10 seconds'
+            offset 0
+        )
+        else true
+    end

@@ -169,6 +169,9 @@ pub async fn apply(
                 )
                 .execute(connection)
                 .await?;
+                if excluded > 0 {
+                    sql_file!("review_kept.sql", id, tenant).execute(connection).await?;
+                }
                 diesel::update(rejudge_batches::table.find(id))
                     .set((
                         rejudge_batches::state.eq(BatchState::Applying.as_str()),

@@ -2,11 +2,9 @@
 
 create or replace function note_changed_problem() returns trigger language plpgsql as $$
 declare
-    version uuid := new.id;
+    changed constant jsonb := to_jsonb(new);
+    version constant uuid := coalesce(changed ->> 'version_id', changed ->> 'id');
 begin
-    if tg_table_name = 'verifications' then
-        version := new.version_id;
-    end if;
     insert into grading_changes (tenant, problem_id, course_id, contest_id)
     select tenant, problem_id, course_id, contest_id
     from gradings

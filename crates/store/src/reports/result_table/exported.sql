@@ -14,9 +14,12 @@ with exported as (
             when score > 0 then places
             else array[coalesce(
                 first_accepted,
-                array_position(are_chosen, true),
-                (select max(number) from generate_subscripts(stored_ids, 1) as number where stored_ids[number] is not null),
-                newest::integer
+                (
+                    select number
+                    from generate_subscripts(ids, 1) as number
+                    order by are_chosen[number] desc, stored_ids[number] is not null desc, number desc
+                    limit 1
+                )
             )]
         end
     ) as one

@@ -57,11 +57,14 @@ impl ResultFilter {
     pub fn yields_to_choice(&self) -> Sql<'_> {
         sql!(
             "exists (select from result_entries e
-                     where e.source = 'submission' and e.id = s.id and e.is_replaced
-                         and (e.chosen_submitted_at >= {deadline}::timestamptz) is not true
+                     where e.source = 'submission' and e.id = s.id and e.is_replaced and {is_covered}
                      offset 0)",
-            deadline = self.to
+            is_covered = self.is_covered()
         )
+    }
+
+    fn is_covered(&self) -> Sql<'_> {
+        sql_file!("is_covered.sql", deadline = self.to, trust_submitted_at = self.trust_submitted_at)
     }
 
     /// The `scope_kind` and `scope_id` whose points the table has.
@@ -226,6 +229,7 @@ impl<'a> PageQuery<'a> {
         sql_file!(
             "entries.sql",
             problems_by_groups,
+            is_covered = self.filter.is_covered(),
             in_scope = self.in_scope(),
             has_expired,
             problem_id = &self.filter.problem_id,

@@ -6,6 +6,7 @@ create or replace view result_entries as
 select
     e.*,
     choice.submitted_at as chosen_submitted_at,
+    choice.chosen_at,
     coalesce(choice.submission_id = e.id, false) as is_chosen,
     choice.submission_id is not null and choice.submission_id is distinct from e.id as is_replaced,
     coalesce(choice.is_withheld, false) as is_withheld
@@ -38,7 +39,7 @@ from (
 -- `offset 0` keeps this a lookup by key.
 left join lateral (
     select
-        c.submission_id, c.submitted_at,
+        c.submission_id, c.submitted_at, c.chosen_at,
         c.released_generation is null or exists (
             select from submissions s where s.id = c.submission_id and s.verdict_generation <> c.released_generation
             offset 0
