@@ -1,0 +1,398 @@
+"""Applies each step to both the service and the model."""
+
+import csv
+import io
+import json
+import zipfile
+from dataclasses import replace
+from datetime import datetime, timedelta
+from decimal import Decimal
+from typing import assert_never
+
+from comparisons import Comparer, Mismatch, source_of
+from installation import PAUSED_LANE, Json, ServiceError, Tenant, checked, until
+from model import Model, Submission
+from scoring import Points, Score, judge, rounded
+from steps import (
+    GROUPS,
+    TENANT,
+    Apply,
+    ChangeUser,
+    Compare,
+    Confirm,
+    Discard,
+    Exclude,
+    Expire,
+    FillGradebook,
+    Grade,
+    Import,
+    Include,
+    Look,
+    Program,
+    Rejudge,
+    RejudgeBatch,
+    Scope,
+    Selection,
+    Step,
+    Submit,
+    Target,
+    Time,
+    Upload,
+)
+
+BATCHES = "/v1/admin/rejudge-batches"
+
+
+def zipped(files: dict[str, str]) -> bytes:
+    with zipfile.ZipFile(packed := io.BytesIO(), "w") as archive:
+        for path, text in files.items():
+            archive.writestr(path, text)
+    return packed.getvalue()
+
+
+def student_number(user: str) -> int:
+    return int(user, 36)
+
+
+def scope_ids(scope: Scope) -> dict[str, str]:
+    return {f"{kind}_id": name for kind, name in scope.named().items()}
+
+
+def scope_flags(scope: Scope) -> list[str]:
+    return [f"--{kind}={name}" for kind, name in scope.named().items()]
+
+
+class Driver:
+    def __init__(self, tenant: Tenant) -> None:
+        self.tenant = tenant
+        self.model = Model()
+        self.comparer = Comparer(tenant, self.model)
+        self.began_at = tenant.now().replace(microsecond=0)
+        # When each named step began.
+        self.times: dict[int, datetime] = {}
+        self.batch_ids: dict[int, str] = {}
+        # The teacher's gradebooks, by scope and problem and then by user.
+        self.gradebooks: dict[tuple[Scope, str], dict[str, Decimal]] = {}
+
+    def run(self, history: list[Step]) -> list[Mismatch]:
+        try:
+            for step in history:
+                self.take(step)
+            self.take(Look())
+            for scope, problem in self.model.gradings:
+                self.take(FillGradebook(problem, scope))
+        except ServiceError as error:
+            self.comparer.mismatches.append(Mismatch(error.args[0], " ".join(error.args[1:])))
+        return self.comparer.mismatches
+
+    def take(self, step: Step) -> None:
+        if isinstance(step, Submit | Import | Grade):
+            self.times[step.name] = self.tenant.now()
+            if step.problem not in self.model.versions:
+                return
+        match step:
+            case Upload():
+                self.upload(step)
+            case Submit():
+                self.submit(step)
+            case Import():
+                self.import_rows(step)
+            case Rejudge():
+                self.rejudge(step)
+            case RejudgeBatch():
+                if self.create_batch(step.selection, is_comparison=False):
+                    self.model.rejudge_batch(step.selection)
+            case Compare():
+                if batch_id := self.create_batch(step.selection, is_comparison=True):
+                    self.batch_ids[step.name] = batch_id
+                    self.model.compare(step.name, step.selection)
+            case Apply():
+                self.apply(step)
+            case Discard():
+                if self.model.comparisons.pop(step.comparison, None):
+                    self.tenant.post(f"{BATCHES}/{self.batch_ids[step.comparison]}:cancel")
+            case Exclude() | Include():
+                self.exclude(step.target, isinstance(step, Exclude))
+            case ChangeUser(action="erase"):
+                self.erase(step)
+            case ChangeUser():
+                self.disqualify(step)
+            case Grade():
+                self.grade(step)
+            case Confirm():
+                if self.comparer.hand_ins(step.scope, step.problem):
+                    path = f"/v1/admin/problems/{step.problem}/gradings/confirmation"
+                    with self.tenant.installation.gradings:
+                        self.tenant.post(path, params=scope_ids(step.scope))
+                    self.model.confirm(step.scope, step.problem)
+            case FillGradebook():
+                self.fill_gradebook(step)
+            case Expire():
+                self.expire(step)
+            case Look():
+                self.comparer.compare_everything()
+            case _:
+                assert_never(step)
+        self.tenant.settle()
+        self.model.settle()
+
+    def time(self, time: Time) -> datetime:
+        if time == "future":
+            return self.began_at + timedelta(hours=1)
+        if isinstance(time, int) and time in self.times:
+            return self.times[time].replace(microsecond=self.times[time].microsecond // 1000 * 1000)
+        return self.began_at - timedelta(hours=1)
+
+    def new_submissions(self) -> list[Json]:
+        known = {one.id for one in self.model.submissions}
+        return [one for one in self.tenant.submissions() if one["id"] not in known]
+
+    def arrived(self, stored: Json, step: Submit | Grade, program: Program) -> Submission:
+        arrival = datetime.fromisoformat(stored["created_at"])
+        self.comparer.expect("arrival", self.times[step.name] <= arrival <= self.tenant.now(), True)
+        return Submission(stored["id"], stored["user_id"], step.problem, step.scope, program, arrival)
+
+    def upload(self, step: Upload) -> None:
+        files: dict[str, str] = {}
+        for folder, case in zip(GROUPS, step.cases, strict=False):
+            files |= {f"{folder}/1.in": f"{case}\n", f"{folder}/1.out": "right\n"}
+        if step.model_solution is not None:
+            files["submissions/accepted/model.c"] = source_of(step.model_solution)
+        points = str(step.points or "none")
+        if isinstance(step.points, tuple):
+            points = ",".join(f"{folder}/*={worth}" for folder, worth in zip(GROUPS, step.points, strict=False))
+        options: Json = {"points": points, "score_mode": step.mode, "name": step.title, "open": step.is_open}
+        options["time_limit_ms"] = step.time_limit_ms
+        with self.tenant.installation.transfers:
+            checked(self.tenant.http.put(f"/v1/admin/problems/{step.problem}", params=options, content=zipped(files)))
+        self.model.versions[step.problem] = step
+
+    def submit(self, step: Submit) -> None:
+        body: Json = {"user_id": step.user, "problem_id": step.problem, "scope": step.scope.named()}
+        body |= {"language": "c", "source": source_of(step.program)}
+        submitted_at = None if step.submitted_at is None else self.time(step.submitted_at)
+        if submitted_at:
+            body["submitted_at"] = submitted_at.isoformat()
+        if step.cancel != "no":
+            body["lane"] = PAUSED_LANE
+        self.tenant.post("/v1/submissions", json=body, headers={"Idempotency-Key": f"step-{step.name}"})
+        one = self.arrived(self.new_submissions()[-1], step, step.program)
+        one.submitted_at = submitted_at
+        self.model.add(one, Target(step.name, step.user))
+        if step.cancel == "no":
+            self.model.judge(one)
+            return
+        if step.cancel == "look":
+            self.take(Look())
+        self.cancel(one)
+
+    def cancel(self, one: Submission) -> None:
+        self.tenant.post(f"/v1/admin/submissions/{one.id}:cancel")
+        self.model.cancel(one)
+
+    def import_rows(self, step: Import) -> None:
+        time, rows, planned = self.time(step.submitted_at), [], {}
+        for user, program in step.rows:
+            verdict = judge(program, self.model.versions[step.problem])
+            row: Json = {"external_id": f"{step.name}-{user}", "user_id": user, "problem_id": step.problem}
+            row |= {"verdict": verdict.name, "submitted_at": time.isoformat()} | scope_ids(step.scope)
+            if verdict.score:
+                maximum = step.max_score or verdict.score.out_of.total
+                score = Score(rounded(verdict.merit * maximum, 2), Points(maximum))
+                verdict = replace(verdict, score=score)
+                row |= {"score": float(score.total), "max_score": step.max_score}
+            if step.has_sources:
+                row |= {"language": "c", "source": source_of(program)}
+            else:
+                verdict = replace(verdict, fingerprint=None)
+            rows.append(row)
+            planned[user] = Submission("", user, step.problem, step.scope, program, time, verdict=verdict)
+        (file := self.tenant.folder / "rows.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
+
+        before = self.tenant.submission_count()
+        kill_when = (lambda: self.tenant.submission_count() > before) if step.is_killed else None
+        code, output = self.tenant.command("submissions", "import", file, "--never-live", kill_when=kill_when)
+        if code > 0:
+            raise ServiceError("an import failed", output)
+        self.tenant.await_disconnection()
+        imported = self.new_submissions()
+        if code == 0:
+            self.comparer.expect("import: rows", len(imported), len(rows))
+        for stored in imported:
+            one = replace(planned[stored["user_id"]], id=stored["id"], is_imported=True, has_source=step.has_sources)
+            self.model.add(one, Target(step.name, one.user))
+
+    def rejudge(self, step: Rejudge) -> None:
+        one = self.model.find(step.target)
+        if not one or not one.has_source:
+            return
+        body = {"lane": PAUSED_LANE if step.is_canceled else "rejudge"}
+        self.tenant.post(f"/v1/admin/submissions/{one.id}:rejudge", json=body)
+        if step.is_canceled:
+            self.cancel(one)
+        else:
+            self.model.judge(one)
+
+    def create_batch(self, selection: Selection, is_comparison: bool) -> str | None:
+        named = [self.model.find(target) for target in selection.targets]
+        if None in named or selection.problem not in (None, *self.model.versions):
+            return None
+        conditions = {
+            "problem_id": selection.problem,
+            "scope": selection.scope.named(),
+            "user_id": selection.user,
+            "outdated": selection.only_outdated,
+            "ids": [one.id for one in named if one],
+        }
+        body = {"selection": {name: value for name, value in conditions.items() if value}, "shadow": is_comparison}
+        return str(self.tenant.post(BATCHES, json=body)["id"])
+
+    def apply(self, step: Apply) -> None:
+        if not (comparison := self.model.comparisons.get(step.comparison)):
+            return
+        left_out = [one for one in comparison.verdicts if one.user in step.except_users]
+        body = {"except": [one.id for one in left_out]} if left_out else {}
+        response = self.tenant.http.post(f"{BATCHES}/{self.batch_ids[step.comparison]}:apply", json=body)
+        can_apply = self.model.can_apply(step.comparison, left_out)
+        if response.status_code != (200 if can_apply else 409):
+            raise ServiceError(f"applying a comparison returned {response.status_code}", response.text)
+        if can_apply:
+            self.model.apply(step.comparison, left_out)
+
+    def exclude(self, target: Target, excludes: bool) -> None:
+        one = self.model.find(target)
+        if not one or one.is_excluded == excludes or (self.model.is_disqualified(one) and not excludes):
+            return
+        self.tenant.post(f"/v1/admin/submissions/{one.id}:{'exclude' if excludes else 'include'}", json={})
+        one.is_excluded = excludes
+
+    def of_user(self, step: ChangeUser) -> list[Submission]:
+        return [one for one in self.model.stored() if one.user == step.user and step.scope.covers(one.scope)]
+
+    def disqualify(self, step: ChangeUser) -> None:
+        entry, disqualifies = (step.user, step.scope), step.action == "disqualify"
+        if (entry in self.model.disqualifications) == disqualifies:
+            return
+        if step.is_killed and (affected := self.of_user(step)):
+            with self.tenant.locked(affected[0].id) as is_waiting:
+                self.tenant.command(step.action, "--user", step.user, *scope_flags(step.scope), kill_when=is_waiting)
+            self.tenant.await_disconnection()
+            self.tenant.settle()
+            # It may not have begun, but everything has to agree with the list.
+            listed = self.tenant.get("/v1/admin/disqualifications").json()["items"]
+            entries = [(one["user_id"], Scope(one.get("contest_id"), one.get("course_id"))) for one in listed]
+            if (entry in entries) != disqualifies:
+                return
+        else:
+            self.tenant.post(f"/v1/admin/users:{step.action}", json={"user_id": step.user} | scope_ids(step.scope))
+        self.model.disqualifications ^= {entry}
+
+    def erase(self, step: ChangeUser) -> None:
+        expired = [one for one in self.model.submissions if one.user == step.user and one.is_expired]
+        if step.scope != TENANT and any(step.scope.covers(one.scope) for one in expired):
+            # The manual leaves open what this does to the user's totals.
+            return
+        affected = self.of_user(step)
+        ids = [one.id for one in affected]
+        counted = {one.id for one in affected if one.verdict and not self.model.is_excluded(one)}
+        if step.is_killed and counted:
+
+            def has_begun() -> bool:
+                return not counted <= {one["id"] for one in self.tenant.submissions() if not one["excluded_at"]}
+
+            flags = ["--user", step.user, "--confirm", *scope_flags(step.scope)]
+            self.tenant.command("erase", *flags, kill_when=has_begun)
+            self.tenant.age_judging(ids)
+            self.tenant.await_disconnection()
+        else:
+            self.tenant.age_judging(ids)
+            body = {"user_id": step.user, "confirm": True} | scope_ids(step.scope)
+            until("an erasure has finished", lambda: self.tenant.post("/v1/admin/users:erase", json=body)["finished"])
+        self.model.erase(step.user, step.scope)
+        self.tenant.settle()
+        if remaining := {one["id"] for one in self.tenant.submissions()} & set(ids):
+            raise ServiceError("an erasure left submissions behind", *remaining)
+
+    def grade(self, step: Grade) -> None:
+        model, scope, problem = self.model, step.scope, step.problem
+        model.begin_grading(scope, problem, step.rejudges)
+        files, programs, expected = {}, {}, set()
+        for one in step.download:
+            folder = f"{one.user}_{student_number(one.user)}_assignsubmission_file"
+            files[f"{folder}/main.c"] = source_of(one.main)
+            earlier = model.handed_in(scope, problem, one.user, one.main)
+            programs[one.user] = one
+            if not earlier:
+                expected.add(one.user)
+            # A draft is only compared with a current verdict. The comment makes it a new submission each time.
+            if one.draft is not None and not (earlier and model.is_outdated(earlier)):
+                files[f"{folder}/old.c"] = source_of(one.draft) + f"// {step.name}\n"
+        is_stored = self.run_grading(step, zipped(files))
+        self.tenant.settle()
+
+        drafts = []
+        for stored in self.new_submissions():
+            user = stored["user_id"]
+            is_main = user in expected
+            expected.discard(user)
+            new = self.arrived(stored, step, programs[user].main if is_main else programs[user].draft)
+            new.is_handed_in, new.is_excluded = is_main, not is_main
+            model.add(new, None)
+            model.judge(new)
+            if not is_main:
+                drafts.append(new)
+        mains = [main for one in step.download if (main := model.handed_in(scope, problem, one.user, one.main))]
+        model.targets |= {Target(step.name, main.user): main for main in mains}
+        if is_stored:
+            self.comparer.expect("grading: not submitted", expected, set())
+            model.store_grading(mains, drafts, self.tenant.now())
+            if step.confirms and step.killed_after is None:
+                model.confirm(scope, problem, list(programs))
+
+    def run_grading(self, step: Grade, download: bytes) -> bool:
+        """Returns whether the grading got as far as storing its hand-ins."""
+        if step.killed_after is None:
+            options = scope_ids(step.scope) | {"rejudge": step.rejudges, "write_zeros": step.confirms}
+            path, form = f"/v1/admin/problems/{step.problem}/gradings", {"hand_ins": ("class.zip", download)}
+            with self.tenant.installation.gradings:
+                events = checked(self.tenant.http.post(path, params=options, files=form)).text
+            if '{"report":' not in events:
+                raise ServiceError("a grading failed", events)
+            return True
+
+        (file := self.tenant.folder / "class.zip").write_bytes(download)
+        flags = ["--problem", step.problem, "--platform", "moodle", *scope_flags(step.scope)]
+        flags += ["--rejudge"] * step.rejudges
+        enough = self.tenant.submission_count() + step.killed_after
+        self.tenant.command(
+            "submissions", "submit", file, *flags, kill_when=lambda: self.tenant.submission_count() >= enough
+        )
+        self.tenant.await_disconnection()
+        gradings = self.tenant.get("/v1/admin/gradings").json()["items"]
+        return any(datetime.fromisoformat(one["graded_at"]) > self.times[step.name] for one in gradings)
+
+    def fill_gradebook(self, step: FillGradebook) -> None:
+        if not (hand_ins := self.comparer.hand_ins(step.scope, step.problem)):
+            return
+        grades = self.gradebooks.setdefault((step.scope, step.problem), {})
+        before = {user: grades.get(user) for user in hand_ins}
+        rows = [f"Participant {student_number(user)},{user},{grades.get(user, '')},100\n" for user in hand_ins]
+        with self.tenant.installation.gradings:
+            report = self.tenant.post(
+                f"/v1/admin/problems/{step.problem}/gradings/gradebook",
+                params=scope_ids(step.scope) | {"keep_grades": False},
+                content="Identifier,Full name,Grade,Maximum grade\n" + "".join(rows),
+            )
+        filled = csv.DictReader(io.StringIO(report["grades_csv"].lstrip("\ufeff")))
+        after = {row["Full name"]: Decimal(row["Grade"]) if row["Grade"] else None for row in filled}
+        self.comparer.compare_gradebook(hand_ins, before, after, maximum=100)
+        grades |= {user: grade for user, grade in after.items() if grade is not None}
+
+    def expire(self, step: Expire) -> None:
+        named = {self.model.find(target) for target in self.model.targets if target.name in step.names}
+        if expiring := [one for one in named if one and self.model.can_expire(one)]:
+            # A real site has a year to follow the events.
+            self.comparer.follow_events()
+            self.tenant.expire([one.id for one in expiring])
+            for one in expiring:
+                self.model.expire(one)

@@ -1,0 +1,228 @@
+"""Makes a history from a seed. It uses only a few users, problems and scopes, so that the steps affect each other."""
+
+import random
+from collections.abc import Callable
+from dataclasses import replace
+
+from steps import (
+    TENANT,
+    Apply,
+    ChangeUser,
+    Compare,
+    Confirm,
+    Discard,
+    Exclude,
+    Expire,
+    Files,
+    FillGradebook,
+    Grade,
+    Import,
+    Include,
+    Look,
+    Program,
+    Rejudge,
+    RejudgeBatch,
+    Scope,
+    Selection,
+    Step,
+    Submit,
+    Target,
+    Time,
+    Upload,
+)
+
+USERS = ("ann", "bob", "cem")
+CONTEST, COURSE = Scope(contest="final"), Scope(course="cs1")
+SCOPES = (COURSE, CONTEST, TENANT, Scope("final", "cs1"))
+CASES = ("01", "02", "012")
+PROGRAMS: tuple[Program, ...] = ("012", "012", "01", "01", "02", "12", "0", "0", "1", "1", "2", "", None)
+MODEL_SOLUTIONS = (None, None, "012", "01")
+STEP_COUNT = 16
+
+
+def history(seed: int) -> list[Step]:
+    return Generator(seed).history()
+
+
+class Generator:
+    def __init__(self, seed: int) -> None:
+        self.random = random.Random(seed)
+        self.steps: list[Step] = []
+        self.scope_weights = self.random.choice([(6, 2, 1, 1), (2, 6, 1, 1), (3, 3, 2, 2)])
+
+    def history(self) -> list[Step]:
+        self.first_upload("p", is_scored=self.chance(0.85))
+        if self.chance(0.3):
+            self.first_upload("q", is_scored=self.chance(0.5))
+        # Each history leaves out some kinds of steps, which lets the others go deeper.
+        optional: list[tuple[Callable[[], None], float]] = [
+            (self.import_rows, 1.5),
+            (self.rejudge, 1),
+            (self.rejudge_batch, 2),
+            (self.compare, 2),
+            (self.exclude, 1.5),
+            (self.disqualify, 1.5),
+            (self.erase, 0.6),
+            (self.grade, 3),
+            (self.use_grading, 1.5),
+            (self.expire, 1),
+            (self.look, 0.5),
+        ]
+        kinds = [(self.submit, 4.0), (self.upload, 3.0), *(kind for kind in optional if self.chance(0.7))]
+        self.submit()
+        while len(self.steps) < STEP_COUNT:
+            self.random.choices([add for add, _ in kinds], [weight for _, weight in kinds])[0]()
+        return self.steps
+
+    def chance(self, probability: float) -> bool:
+        return self.random.random() < probability
+
+    def name(self) -> int:
+        return len(self.steps)
+
+    def user(self) -> str:
+        return self.random.choices(USERS, [4, 2, 1])[0]
+
+    def problem(self) -> str:
+        return self.random.choice([step.problem for step in self.steps if isinstance(step, Upload)])
+
+    def scope(self, count: int = len(SCOPES)) -> Scope:
+        """One of the first `count` of SCOPES."""
+        return self.random.choices(SCOPES[:count], self.scope_weights[:count])[0]
+
+    def time(self) -> Time:
+        names = [step.name for step in self.steps if isinstance(step, Submit | Grade)]
+        return self.random.choice(names) if names and self.chance(0.8) else "long ago"
+
+    def targets(self) -> list[Target]:
+        targets = []
+        for step in self.steps:
+            if isinstance(step, Submit):
+                targets.append(Target(step.name, step.user))
+            elif isinstance(step, Import):
+                targets += [Target(step.name, user) for user, _ in step.rows]
+            elif isinstance(step, Grade):
+                targets += [Target(step.name, files.user) for files in step.download]
+        return targets
+
+    def points(self, cases: str) -> int | tuple[int, ...]:
+        if self.chance(0.3):
+            return self.random.choice([10, 20])
+        return tuple(self.random.choice([3, 7, 10]) for _ in cases)
+
+    def selection(self) -> Selection:
+        if self.chance(0.2):
+            return Selection(scope=self.scope(), targets=(self.random.choice(self.targets()),))
+        scope = self.scope()
+        problem = self.problem() if scope == TENANT or self.chance(0.7) else None
+        return Selection(problem, scope, self.user() if self.chance(0.2) else None, self.chance(0.4))
+
+    def first_upload(self, problem: str, is_scored: bool) -> None:
+        cases = self.random.choice(CASES)
+        upload = Upload(problem, cases, None, model_solution=self.random.choice(MODEL_SOLUTIONS))
+        if is_scored:
+            upload = replace(upload, points=self.points(cases), mode="max_subtask" if self.chance(0.6) else "max")
+        self.steps.append(upload)
+
+    def upload(self) -> None:
+        problem = self.problem()
+        versions = [step for step in self.steps if isinstance(step, Upload) and step.problem == problem]
+        last = versions[-1]
+        cases = self.random.choice([cases for cases in CASES if cases != last.cases])
+        needs_points = isinstance(last.points, tuple) and len(cases) != len(last.cases)
+        choices = [
+            (replace(last, cases=cases, points=self.points(cases) if needs_points else last.points), 3),
+            (replace(last, title=f"Title {self.name()}"), 1),
+            (replace(last, is_open=not last.is_open), 0.3),
+            (replace(last, time_limit_ms=last.time_limit_ms + 1000), 0.5),
+            (replace(last, model_solution=self.random.choice(["012", "01", "0", None])), 1.5),
+            (self.random.choice(versions[:-1] or versions), 1.5),
+        ]
+        if last.points is not None:
+            choices.append((replace(last, points=self.points(last.cases)), 4))
+            choices.append((replace(last, mode="max_subtask" if last.mode == "max" else "max"), 1))
+        self.steps += self.random.choices([upload for upload, _ in choices], [weight for _, weight in choices])
+
+    def submit(self) -> None:
+        step = Submit(self.name(), self.user(), self.problem(), self.scope(), self.random.choice(PROGRAMS))
+        if self.chance(0.4):
+            step = replace(step, submitted_at="future" if self.chance(0.15) else self.time())
+        if self.chance(0.12):
+            step = replace(step, cancel="look" if self.chance(0.3) else "yes")
+        self.steps.append(step)
+
+    def import_rows(self) -> None:
+        users = sorted({self.user(), self.user()})
+        rows = tuple((user, self.random.choice(PROGRAMS) or "") for user in users)
+        maximum = self.random.choice([None, None, 10, 50])
+        options = maximum, self.chance(0.5), self.chance(0.25)
+        self.steps.append(Import(self.name(), rows, self.problem(), self.scope(), self.time(), *options))
+
+    def rejudge(self) -> None:
+        self.steps.append(Rejudge(self.random.choice(self.targets()), is_canceled=self.chance(0.3)))
+
+    def rejudge_batch(self) -> None:
+        self.steps.append(RejudgeBatch(self.selection()))
+
+    def compare(self) -> None:
+        name, selection = self.name(), self.selection()
+        canceled = [step for step in self.steps if isinstance(step, Submit) and step.cancel != "no"]
+        if canceled and self.chance(0.5):
+            selection = Selection(targets=(Target(canceled[-1].name, canceled[-1].user),))
+        self.steps.append(Compare(name, selection))
+        for _ in range(self.random.choice([0, 0, 1, 2])):
+            self.random.choice([self.upload, self.submit, self.rejudge, self.exclude, self.disqualify])()
+        if self.chance(0.1):
+            self.steps.append(Discard(name))
+        elif self.chance(0.9):
+            self.steps.append(Apply(name, (self.user(),) if self.chance(0.4) else ()))
+
+    def exclude(self) -> None:
+        excluded = [step.target for step in self.steps if isinstance(step, Exclude)]
+        if excluded and self.chance(0.5):
+            self.steps.append(Include(self.random.choice(excluded)))
+        else:
+            self.steps.append(Exclude(self.random.choice(self.targets())))
+
+    def disqualify(self) -> None:
+        earlier = [step for step in self.steps if isinstance(step, ChangeUser) and step.action != "erase"]
+        if earlier and earlier[-1].action == "disqualify" and self.chance(0.7):
+            self.steps.append(replace(earlier[-1], action="reinstate", is_killed=self.chance(0.25)))
+            return
+        self.steps.append(ChangeUser("disqualify", self.user(), self.scope(3), self.chance(0.25)))
+        if self.chance(0.2):
+            self.disqualify()
+
+    def erase(self) -> None:
+        scope = TENANT if self.chance(0.5) else self.scope(2)
+        self.steps.append(ChangeUser("erase", self.user(), scope, self.chance(0.3)))
+
+    def grade(self) -> None:
+        earlier = [step for step in self.steps if isinstance(step, Grade)]
+        if earlier and self.chance(0.4):
+            step = self.random.choice(earlier)
+        else:
+            programs = ("", "", "2", None) if self.chance(0.15) else PROGRAMS
+            download = tuple(
+                Files(
+                    user, self.random.choice(programs), self.random.choice(["012", "0"]) if self.chance(0.15) else None
+                )
+                for user in USERS
+                if user == USERS[0] or self.chance(0.6)
+            )
+            step = Grade(0, self.problem(), self.scope(2), download)
+        kill = self.random.randint(1, len(step.download) + 1) if self.chance(0.15) else None
+        rejudges, confirms = self.chance(0.4), self.chance(0.2)
+        self.steps.append(replace(step, name=self.name(), rejudges=rejudges, confirms=confirms, killed_after=kill))
+
+    def use_grading(self) -> None:
+        if gradings := [step for step in self.steps if isinstance(step, Grade)]:
+            grading = self.random.choice(gradings)
+            self.steps.append((Confirm if self.chance(0.5) else FillGradebook)(grading.problem, grading.scope))
+
+    def expire(self) -> None:
+        names = sorted({target.name for target in self.targets()})
+        self.steps.append(Expire(tuple(self.random.sample(names, self.random.randint(1, min(3, len(names)))))))
+
+    def look(self) -> None:
+        self.steps.append(Look())

@@ -1,0 +1,287 @@
+"""The reference model: what has happened, and how each action changes it. `tables.py` derives the results from it.
+
+It shares no code with the service and does no I/O. The service only supplies IDs and times of arrival, and says how far
+a killed action got.
+"""
+
+from dataclasses import dataclass, field
+from datetime import datetime
+
+from scoring import Fingerprint, Scale, Verdict, fingerprint, judge, points_of
+from steps import TENANT, Program, Scope, Selection, Target, Upload
+
+
+@dataclass(eq=False)
+class Submission:
+    id: str
+    user: str
+    problem: str
+    scope: Scope
+    program: Program
+    arrival: datetime
+    submitted_at: datetime | None = None
+    verdict: Verdict | None = None
+    is_imported: bool = False
+    has_source: bool = True
+    # A grading submitted it as a main file.
+    is_handed_in: bool = False
+    is_canceled: bool = False
+    # By an operator or a grading, apart from any disqualification.
+    is_excluded: bool = False
+    is_expired: bool = False
+    # When the newest rejudge or cancellation was requested, by the model's clock.
+    requested: int = 0
+    # An operator left it out of a comparison with this version.
+    kept_for: Fingerprint | None = None
+
+    def time(self, trusts: bool = True) -> datetime:
+        return min(self.arrival, self.submitted_at) if trusts and self.submitted_at else self.arrival
+
+
+@dataclass
+class Download:
+    judged: int
+    # With this version, somebody has earned something, or the teacher has confirmed that nobody did.
+    cleared_for: Fingerprint | None = None
+
+
+@dataclass
+class HandIn:
+    submission: Submission
+    graded_at: datetime
+    download: Download
+    # The grading found a reason of its own to withhold it, so only another grading can release it.
+    needs_grading: bool
+    # The last decision about its verdict.
+    is_withheld: bool
+
+
+@dataclass
+class Comparison:
+    selection: Selection
+    requested: int
+    verdicts: dict[Submission, Verdict]
+
+
+@dataclass
+class Model:
+    versions: dict[str, Upload] = field(default_factory=dict)
+    submissions: list[Submission] = field(default_factory=list)
+    targets: dict[Target, Submission] = field(default_factory=dict)
+    disqualifications: set[tuple[str, Scope]] = field(default_factory=set)
+    comparisons: dict[int, Comparison] = field(default_factory=dict)
+    # The points that a contest or course keeps for a problem.
+    scales: dict[tuple[Scope, str], Scale] = field(default_factory=dict)
+    # By scope and problem, and then by user.
+    gradings: dict[tuple[Scope, str], dict[str, HandIn]] = field(default_factory=dict)
+    confirmations: set[tuple[Scope, str, Fingerprint]] = field(default_factory=set)
+    # The scope, user and problem of everything that has ever been solved.
+    balloons: set[tuple[Scope, str, str]] = field(default_factory=set)
+    # The manual leaves these open: a problem's totals after its expired submissions were erased, and a user's balloons
+    # for a problem after an import or a partial erasure.
+    open_totals: set[str] = field(default_factory=set)
+    open_balloons: set[tuple[str, str]] = field(default_factory=set)
+    clock: int = 0
+
+    # What counts
+
+    def stored(self) -> list[Submission]:
+        return [one for one in self.submissions if not one.is_expired]
+
+    def find(self, target: Target) -> Submission | None:
+        found = self.targets.get(target)
+        return found if found in self.stored() else None
+
+    def is_disqualified(self, one: Submission) -> bool:
+        covering = (user == one.user and scope.covers(one.scope) for user, scope in self.disqualifications)
+        return not one.is_expired and any(covering)
+
+    def is_excluded(self, one: Submission) -> bool:
+        return one.is_excluded or self.is_disqualified(one)
+
+    def counted(self, scope: Scope = TENANT) -> list[tuple[Submission, Verdict]]:
+        within = [one for one in self.submissions if scope.covers(one.scope) and not self.is_excluded(one)]
+        return [(one, one.verdict) for one in within if one.verdict]
+
+    def current(self, problem: str) -> Fingerprint:
+        return fingerprint(self.versions[problem])
+
+    def is_outdated(self, one: Submission) -> bool:
+        if one.is_expired or not one.verdict or not one.verdict.fingerprint:
+            return False
+        return self.current(one.problem) not in (one.verdict.fingerprint, one.kept_for)
+
+    def hand_in(self, scope: Scope, problem: str, user: str) -> HandIn | None:
+        return self.gradings.get((scope, problem), {}).get(user)
+
+    def scale(self, scope: Scope, problem: str) -> Scale | None:
+        points = points_of(self.versions[problem])
+        return self.scales.get((scope, problem), Scale(points, self.versions[problem].mode)) if points else None
+
+    # Actions
+
+    def tick(self) -> int:
+        self.clock += 1
+        return self.clock
+
+    def add(self, one: Submission, target: Target | None) -> None:
+        self.submissions.append(one)
+        if target:
+            self.targets[target] = one
+        if one.is_imported:
+            self.open_balloons.add((one.user, one.problem))
+
+    def give(self, one: Submission, verdict: Verdict, requested: int) -> None:
+        one.verdict, one.requested, one.is_canceled, one.kept_for = verdict, requested, False, None
+        hand_in = self.hand_in(one.scope, one.problem, one.user)
+        if hand_in and hand_in.submission is one:
+            hand_in.is_withheld = True
+
+    def judge(self, one: Submission) -> None:
+        self.give(one, judge(one.program, self.versions[one.problem]), self.tick())
+
+    def cancel(self, one: Submission) -> None:
+        one.requested, one.is_canceled = self.tick(), one.verdict is None
+
+    def select(self, selection: Selection) -> list[Submission]:
+        named = [self.find(target) for target in selection.targets]
+        return [
+            one
+            for one in self.stored()
+            if one.has_source
+            and (one in named if named else not one.is_canceled)
+            and selection.scope.covers(one.scope)
+            and selection.problem in (None, one.problem)
+            and selection.user in (None, one.user)
+            and (self.is_outdated(one) or not selection.only_outdated)
+        ]
+
+    def move_to_current_points(self, selection: Selection) -> None:
+        if selection.user or selection.targets:
+            return
+        for scope in selection.scope.parts():
+            for problem in [selection.problem] if selection.problem else self.versions:
+                if scale := self.scale(TENANT, problem):
+                    self.scales[scope, problem] = scale
+
+    def rejudge_batch(self, selection: Selection) -> None:
+        self.move_to_current_points(selection)
+        for one in self.select(selection):
+            self.judge(one)
+
+    def compare(self, name: int, selection: Selection) -> None:
+        verdicts = {one: judge(one.program, self.versions[one.problem]) for one in self.select(selection)}
+        self.comparisons[name] = Comparison(selection, self.tick(), verdicts)
+
+    def can_apply(self, name: int, left_out: list[Submission]) -> bool:
+        verdicts = self.comparisons[name].verdicts.items()
+        return all(new.fingerprint == self.current(one.problem) for one, new in verdicts if one not in left_out)
+
+    def apply(self, name: int, left_out: list[Submission]) -> None:
+        comparison = self.comparisons.pop(name)
+        self.move_to_current_points(comparison.selection)
+        for one, verdict in comparison.verdicts.items():
+            if one.requested > comparison.requested:
+                continue
+            if one in left_out:
+                one.kept_for = verdict.fingerprint
+            else:
+                self.give(one, verdict, comparison.requested)
+
+    def can_expire(self, one: Submission) -> bool:
+        return not any(one in comparison.verdicts for comparison in self.comparisons.values())
+
+    def expire(self, one: Submission) -> None:
+        one.is_excluded, one.is_expired = self.is_excluded(one), True
+
+    def erase(self, user: str, scope: Scope) -> None:
+        for one in [one for one in self.submissions if one.user == user and scope.covers(one.scope)]:
+            self.submissions.remove(one)
+            for comparison in self.comparisons.values():
+                comparison.verdicts.pop(one, None)
+            if one.is_expired:
+                self.open_totals.add(one.problem)
+            if scope != TENANT:
+                self.open_balloons.add((user, one.problem))
+        self.disqualifications -= {one for one in self.disqualifications if one[0] == user and scope.covers(one[1])}
+        self.balloons -= {one for one in self.balloons if one[1] == user and scope.covers(one[0])}
+        for (graded, _), hand_ins in self.gradings.items():
+            if scope.covers(graded):
+                hand_ins.pop(user, None)
+
+    # Gradings
+
+    def handed_in(self, scope: Scope, problem: str, user: str, program: Program) -> Submission | None:
+        """A grading doesn't submit the same main file twice."""
+        earlier = (one for one in self.stored() if one.is_handed_in and one.program == program)
+        return next((one for one in earlier if (one.scope, one.problem, one.user) == (scope, problem, user)), None)
+
+    def begin_grading(self, scope: Scope, problem: str, rejudges: bool) -> None:
+        self.move_to_current_points(Selection(problem, scope))
+        if rejudges:
+            for one in self.select(Selection(problem, scope, only_outdated=True)):
+                self.judge(one)
+
+    def store_grading(self, mains: list[Submission], drafts: list[Submission], graded_at: datetime) -> None:
+        download = Download(sum(self.is_reviewable(one) for one in mains))
+        for one in mains:
+            assert one.verdict
+            merits = [draft.verdict.merit for draft in drafts if draft.user == one.user and draft.verdict]
+            is_beaten = max(merits, default=0) > one.verdict.merit
+            needs_grading = is_beaten or (self.is_excluded(one) and not one.verdict.is_accepted)
+            earlier = self.hand_in(one.scope, one.problem, one.user)
+            was_released = earlier is not None and earlier.submission is one and not earlier.is_withheld
+            hand_in = HandIn(one, graded_at, download, needs_grading, needs_grading or not was_released)
+            self.gradings.setdefault((one.scope, one.problem), {})[one.user] = hand_in
+
+    def is_reviewable(self, one: Submission) -> bool:
+        return not (one.is_expired or self.is_excluded(one) or self.is_outdated(one))
+
+    def reviewable(self, scope: Scope, problem: str) -> list[HandIn]:
+        return [one for one in self.gradings.get((scope, problem), {}).values() if self.is_reviewable(one.submission)]
+
+    def is_proven(self, scope: Scope, problem: str) -> bool:
+        version, current = self.versions[problem], self.current(problem)
+        if (scope, problem, current) in self.confirmations:
+            return True
+        if version.model_solution is not None:
+            return judge(version.model_solution, version).is_accepted
+        judged = [
+            (one.user, verdict.is_accepted)
+            for one, verdict in self.counted(scope)
+            if one.problem == problem and not one.is_expired and verdict.fingerprint == current
+        ]
+        return 10 * len({user for user, is_accepted in judged if is_accepted}) >= len({user for user, _ in judged})
+
+    def confirm(self, scope: Scope, problem: str, users: list[str] | None = None) -> None:
+        """Confirms what's missing now, for the hand-ins of these users or else for all."""
+        for hand_in in self.reviewable(scope, problem):
+            if users is None or hand_in.submission.user in users:
+                hand_in.download.cleared_for = self.current(problem)
+                if not self.is_proven(scope, problem):
+                    self.confirmations.add((scope, problem, self.current(problem)))
+
+    def review(self, scope: Scope, problem: str) -> None:
+        hand_ins, current = self.reviewable(scope, problem), self.current(problem)
+        for one in hand_ins:
+            if one.submission.verdict and one.submission.verdict.merit:
+                one.download.cleared_for = current
+        for one in hand_ins:
+            is_suspect = one.download.judged >= 3 and one.download.cleared_for != current
+            one.is_withheld = one.needs_grading or is_suspect or not self.is_proven(scope, problem)
+
+    # What follows from any action without anybody asking
+
+    def settle(self) -> None:
+        for one, verdict in self.counted():
+            scale = self.scale(TENANT, one.problem)
+            if scale and verdict.score:
+                points = verdict.score.out_of
+                if not points.groups and points.total == scale.points.total:
+                    points = scale.points
+                for scope in one.scope.parts():
+                    self.scales.setdefault((scope, one.problem), Scale(points, scale.mode))
+            if verdict.is_accepted:
+                self.balloons |= {(scope, one.user, one.problem) for scope in [TENANT, *one.scope.parts()]}
+        for scope, problem in self.gradings:
+            self.review(scope, problem)

@@ -1,0 +1,53 @@
+"""Shortens a failing history, first by leaving out steps and then by simplifying those that remain."""
+
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import MISSING, fields, replace
+from itertools import islice
+from typing import Any
+
+from steps import Grade, Import, Step
+
+History = list[Step]
+
+
+def shrink(history: History, fails: Callable[[History], bool], concurrency: int) -> History:
+    """Returns a history that still fails, but wouldn't after any single simplification."""
+    with ThreadPoolExecutor(concurrency) as pool:
+        while True:
+            candidates = simpler_histories(history)
+            while batch := list(islice(candidates, concurrency)):
+                if failing := [
+                    one for one, has_failed in zip(batch, pool.map(fails, batch), strict=True) if has_failed
+                ]:
+                    history = failing[0]
+                    break
+            else:
+                return history
+
+
+def simpler_histories(history: History) -> Iterator[History]:
+    size = len(history) // 2
+    while size:
+        for start in reversed(range(0, len(history), size)):
+            yield history[:start] + history[start + size :]
+        size //= 2
+    for place, step in enumerate(history):
+        for simpler in simpler_steps(step):
+            yield [*history[:place], simpler, *history[place + 1 :]]
+
+
+def simpler_steps(step: Step) -> Iterator[Step]:
+    for field in fields(step):
+        if field.default not in (MISSING, getattr(step, field.name)):
+            change: dict[str, Any] = {field.name: field.default}
+            yield replace(step, **change)
+    if isinstance(step, Import) and len(step.rows) > 1:
+        yield from (replace(step, rows=(row,)) for row in step.rows)
+    if isinstance(step, Grade):
+        for place, files in enumerate(step.download):
+            before, after = step.download[:place], step.download[place + 1 :]
+            if before or after:
+                yield replace(step, download=before + after)
+            if files.draft is not None:
+                yield replace(step, download=(*before, replace(files, draft=None), *after))
