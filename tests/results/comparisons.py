@@ -34,8 +34,10 @@ class Mismatch:
 def source_of(program: Program) -> str:
     if program is None:
         return "int main(void) { return missing; }\n"
-    body = f'puts(strchr("{program}", getchar()) ? "right" : "wrong");'
-    return f"#include <stdio.h>\n#include <string.h>\nint main(void) {{ {body} }}\n"
+    # It compiles faster without headers.
+    is_known = " || ".join(f"c == '{case}'" for case in program) or "0"
+    body = f'int c = getchar(); puts({is_known} ? "right" : "wrong");'
+    return f"int getchar(void);\nint puts(const char *);\nint main(void) {{ {body} }}\n"
 
 
 def plain(value: object) -> object:
@@ -46,7 +48,9 @@ def plain(value: object) -> object:
         case int() | float() | Decimal():
             return f"{Decimal(str(value)).normalize():f}"
         case datetime():
-            return value.strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+            return value.isoformat()
+        case str() if re.fullmatch(r"[\d-]{10}T[\d:.]+Z", value):
+            return plain(datetime.fromisoformat(value))
         case Submission():
             return value.id
         case list():

@@ -59,9 +59,7 @@ class Installation:
             address = f"127.0.0.1:{reserved.getsockname()[1]}"
         self.url = f"http://{address}"
         token = os.urandom(20).hex()
-        self.variables = {
-            name: os.environ[name] for name in ["PATH", "TMPDIR", "JUDGER_ISOLATION"] if name in os.environ
-        }
+        self.variables = {name: os.environ[name] for name in ["PATH", "TMPDIR"] if name in os.environ}
         self.variables["JUDGE_RELAY_STORE_TIMEOUT_FACTOR"] = "10"
         settings = {
             "JUDGE_RELAY_DATA": f"{self.folder}/relay",
@@ -69,6 +67,8 @@ class Installation:
             "JUDGE_RELAY_ADMIN_TOKEN": token,
             "JUDGE_RELAY_KEEP_SUBMISSIONS_DAYS": "365",
             "JUDGER_ONLY_LANGUAGES": "c",
+            # The programs are the test's own, and setting up bubblewrap would cost more than running them.
+            "JUDGER_ISOLATION": "landlock,none",
         }
         log = self.folder / "up.log"
         with log.open("wb") as output:

@@ -253,11 +253,21 @@ class Model:
         ]
         return 10 * len({user for user, is_accepted in judged if is_accepted}) >= len({user for user, _ in judged})
 
+    def is_suspect(self, hand_in: HandIn) -> bool:
+        """Whether three hand-ins of its download were judged, and none has earned anything."""
+        one, download = hand_in.submission, hand_in.download
+        hand_ins = self.gradings[one.scope, one.problem].values()
+        remaining = [other.submission for other in hand_ins if other.download is download]
+        remaining = [other for other in remaining if not other.is_expired]
+        judged = sum(map(self.is_reviewable, remaining)) + max(download.judged - len(remaining), 0)
+        return judged >= 3 and download.cleared_for != self.current(one.problem)
+
     def confirm(self, scope: Scope, problem: str, users: list[str] | None = None) -> None:
         """Confirms what's missing now, for the hand-ins of these users or else for all."""
         for hand_in in self.reviewable(scope, problem):
             if users is None or hand_in.submission.user in users:
-                hand_in.download.cleared_for = self.current(problem)
+                if self.is_suspect(hand_in):
+                    hand_in.download.cleared_for = self.current(problem)
                 if not self.is_proven(scope, problem):
                     self.confirmations.add((scope, problem, self.current(problem)))
 
@@ -267,8 +277,7 @@ class Model:
             if one.submission.verdict and one.submission.verdict.merit:
                 one.download.cleared_for = current
         for one in hand_ins:
-            is_suspect = one.download.judged >= 3 and one.download.cleared_for != current
-            one.is_withheld = one.needs_grading or is_suspect or not self.is_proven(scope, problem)
+            one.is_withheld = one.needs_grading or self.is_suspect(one) or not self.is_proven(scope, problem)
 
     # What follows from any action without anybody asking
 
