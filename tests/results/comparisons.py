@@ -106,7 +106,7 @@ class Comparer:
         """The stored gradings come last, so the rest has to be right without anybody opening them."""
         scopes = [TENANT, *sorted({part for one in self.model.submissions for part in one.scope.parts()}, key=repr)]
         # The choice only depends on the history, and some deadlines fall exactly on a submission's time.
-        choice = random.Random(self.model.clock)
+        choice = random.Random(len(self.model.submissions))
         times = [one.time(trusts) for one in self.model.submissions for trusts in (True, False)]
         for scope in scopes:
             deadline = choice.choice(times) if times else None
@@ -365,7 +365,7 @@ class Comparer:
             page = self.tenant.get("/v1/events", **self.cursor).json()
             events += page["items"]
             self.cursor, has_more = {"after": page["next"]}, page["has_more"]
-        choice = random.Random(self.model.clock)
+        choice = random.Random(len(self.model.submissions))
         events += choice.sample(events, len(events) // 4)
         choice.shuffle(events)
         for event in events:

@@ -4,6 +4,7 @@ import csv
 import io
 import json
 import zipfile
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from datetime import datetime, timedelta
 from decimal import Decimal
@@ -100,11 +101,10 @@ class Driver:
             case Rejudge():
                 self.rejudge(step)
             case RejudgeBatch():
-                if self.create_batch(step.selection, is_comparison=False):
-                    self.model.rejudge_batch(step.selection)
+                self.rejudge_batch(step)
             case Compare():
-                if batch_id := self.create_batch(step.selection, is_comparison=True):
-                    self.batch_ids[step.name] = batch_id
+                if self.can_select(step.selection):
+                    self.batch_ids[step.name] = self.create_batch(step.selection, is_comparison=True)
                     self.model.compare(step.name, step.selection)
             case Apply():
                 self.apply(step)
@@ -233,10 +233,20 @@ class Driver:
         else:
             self.model.judge(one)
 
-    def create_batch(self, selection: Selection, is_comparison: bool) -> str | None:
+    def can_select(self, selection: Selection) -> bool:
+        return all(map(self.model.find, selection.targets)) and selection.problem in (None, *self.model.versions)
+
+    def interrupting(self, is_killed: bool, reached: list[Submission]) -> AbstractContextManager[None]:
+        return self.tenant.interrupting(reached[-1].id) if is_killed and reached else nullcontext()
+
+    def rejudge_batch(self, step: RejudgeBatch) -> None:
+        if self.can_select(step.selection):
+            with self.interrupting(step.is_killed, self.model.select(step.selection)):
+                self.create_batch(step.selection, is_comparison=False)
+            self.model.rejudge_batch(step.selection)
+
+    def create_batch(self, selection: Selection, is_comparison: bool) -> str:
         named = [self.model.find(target) for target in selection.targets]
-        if None in named or selection.problem not in (None, *self.model.versions):
-            return None
         conditions = {
             "problem_id": selection.problem,
             "scope": selection.scope.named(),
@@ -252,10 +262,12 @@ class Driver:
             return
         left_out = [one for one in comparison.verdicts if one.user in step.except_users]
         body = {"except": [one.id for one in left_out]} if left_out else {}
-        response = self.tenant.http.post(f"{BATCHES}/{self.batch_ids[step.comparison]}:apply", json=body)
         can_apply = self.model.can_apply(step.comparison, left_out)
-        if response.status_code != (200 if can_apply else 409):
-            raise ServiceError(f"applying a comparison returned {response.status_code}", response.text)
+        applied = [one for one in comparison.verdicts if one not in left_out and not comparison.is_overtaken(one)]
+        with self.interrupting(step.is_killed and can_apply, applied):
+            response = self.tenant.http.post(f"{BATCHES}/{self.batch_ids[step.comparison]}:apply", json=body)
+            if response.status_code != (200 if can_apply else 409):
+                raise ServiceError(f"applying a comparison returned {response.status_code}", response.text)
         if can_apply:
             self.model.apply(step.comparison, left_out)
 

@@ -162,7 +162,7 @@ class Generator:
         self.steps.append(Rejudge(self.random.choice(self.targets()), is_canceled=self.chance(0.3)))
 
     def rejudge_batch(self) -> None:
-        self.steps.append(RejudgeBatch(self.selection()))
+        self.steps.append(RejudgeBatch(self.selection(), is_killed=self.chance(0.1)))
 
     def compare(self) -> None:
         name, selection = self.name(), self.selection()
@@ -175,7 +175,7 @@ class Generator:
         if self.chance(0.1):
             self.steps.append(Discard(name))
         elif self.chance(0.9):
-            self.steps.append(Apply(name, (self.user(),) if self.chance(0.4) else ()))
+            self.steps.append(Apply(name, (self.user(),) if self.chance(0.4) else (), self.chance(0.1)))
 
     def exclude(self) -> None:
         excluded = [step.target for step in self.steps if isinstance(step, Exclude)]

@@ -175,6 +175,16 @@ class Tenant:
             waiting = "select from pg_stat_activity where usename = %(tenant)s and %(pid)s = any(pg_blocking_pids(pid))"
             yield lambda: self.exists(waiting, pid=holder.info.backend_pid)
 
+    @contextmanager
+    def interrupting(self, submission_id: str) -> Iterator[None]:
+        """Ends the connection of the actor that reaches this submission for a batch that the block starts."""
+        with self.installation.connect() as holder, holder.transaction():
+            # Unlike `for update`, this lets the batch select the submission.
+            holder.execute("select from submissions where id = %s for no key update", [submission_id])
+            yield
+            end = "select pg_terminate_backend(pid) from pg_stat_activity where %(pid)s = any(pg_blocking_pids(pid))"
+            until("a batch reaches a locked submission", lambda: self.sql(end, pid=holder.info.backend_pid))
+
     def await_disconnection(self) -> None:
         """A statement of a killed command can still commit until PostgreSQL notices that it's gone."""
         connections = "select from pg_stat_activity where usename = %(tenant)s"

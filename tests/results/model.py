@@ -62,6 +62,9 @@ class Comparison:
     requested: int
     verdicts: dict[Submission, Verdict]
 
+    def is_overtaken(self, one: Submission) -> bool:
+        return one.requested > self.requested
+
 
 @dataclass
 class Model:
@@ -181,7 +184,7 @@ class Model:
         comparison = self.comparisons.pop(name)
         self.move_to_current_points(comparison.selection)
         for one, verdict in comparison.verdicts.items():
-            if one.requested > comparison.requested:
+            if comparison.is_overtaken(one):
                 continue
             if one in left_out:
                 one.kept_for = verdict.fingerprint

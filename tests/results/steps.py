@@ -105,6 +105,8 @@ class Rejudge:
 @dataclass(frozen=True)
 class RejudgeBatch:
     selection: Selection
+    # The service loses its connection to PostgreSQL halfway through the batch.
+    is_killed: bool = False
 
 
 @dataclass(frozen=True)
@@ -118,6 +120,7 @@ class Apply:
     comparison: int
     # These users keep their verdicts.
     except_users: tuple[str, ...] = ()
+    is_killed: bool = False
 
 
 @dataclass(frozen=True)
