@@ -165,7 +165,7 @@ class Driver:
         options["time_limit_ms"] = step.time_limit_ms
         with self.tenant.installation.transfers:
             checked(self.tenant.http.put(f"/v1/admin/problems/{step.problem}", params=options, content=zipped(files)))
-        self.model.versions[step.problem] = step
+        self.model.upload(step)
 
     def submit(self, step: Submit) -> None:
         body: Json = {"user_id": step.user, "problem_id": step.problem, "scope": step.scope.named()}

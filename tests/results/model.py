@@ -31,6 +31,8 @@ class Submission:
     is_expired: bool = False
     # When the newest rejudge or cancellation was requested, by the model's clock.
     requested: int = 0
+    # When it got its verdict, by the same clock. It's 0 for an imported verdict.
+    judged: int = 0
     # An operator left it out of a comparison with this version.
     kept_for: Fingerprint | None = None
 
@@ -69,6 +71,8 @@ class Comparison:
 @dataclass
 class Model:
     versions: dict[str, Upload] = field(default_factory=dict)
+    # When each problem's fingerprint last changed.
+    changed: dict[str, int] = field(default_factory=dict)
     submissions: list[Submission] = field(default_factory=list)
     targets: dict[Target, Submission] = field(default_factory=dict)
     disqualifications: set[tuple[str, Scope]] = field(default_factory=set)
@@ -127,6 +131,11 @@ class Model:
         self.clock += 1
         return self.clock
 
+    def upload(self, version: Upload) -> None:
+        if version.problem not in self.versions or fingerprint(version) != self.current(version.problem):
+            self.changed[version.problem] = self.tick()
+        self.versions[version.problem] = version
+
     def add(self, one: Submission, target: Target | None) -> None:
         self.submissions.append(one)
         if target:
@@ -136,6 +145,7 @@ class Model:
 
     def give(self, one: Submission, verdict: Verdict, requested: int) -> None:
         one.verdict, one.requested, one.is_canceled, one.kept_for = verdict, requested, False, None
+        one.judged = self.tick()
         hand_in = self.hand_in(one.scope, one.problem, one.user)
         if hand_in and hand_in.submission is one:
             hand_in.is_withheld = True
@@ -252,7 +262,13 @@ class Model:
         judged = [
             (one.user, verdict.is_accepted)
             for one, verdict in self.counted(scope)
-            if one.problem == problem and not one.is_expired and verdict.fingerprint == current
+            if one.problem == problem
+            # Of an expired submission, only an accept is known, and when it was earned.
+            and (
+                verdict.is_accepted and one.judged > self.changed[problem]
+                if one.is_expired
+                else verdict.fingerprint == current
+            )
         ]
         return 10 * len({user for user, is_accepted in judged if is_accepted}) >= len({user for user, _ in judged})
 
