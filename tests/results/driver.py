@@ -285,6 +285,10 @@ class Driver:
         entry, disqualifies = (step.user, step.scope), step.action == "disqualify"
         if (entry in self.model.disqualifications) == disqualifies:
             return
+        afterward = replace(self.model, disqualifications=self.model.disqualifications ^ {entry})
+        if any(len(scales) > 1 for scales in afterward.first_scales().values()):
+            # Scores with different points would begin to count together, and any of them may be the first.
+            return
         if step.is_killed and (affected := self.of_user(step)):
             with self.tenant.locked(affected[0].id) as is_waiting:
                 self.tenant.command(step.action, "--user", step.user, *scope_flags(step.scope), kill_when=is_waiting)

@@ -60,6 +60,8 @@ class Generator:
             (self.rejudge, 1),
             (self.rejudge_batch, 2),
             (self.compare, 2),
+            (self.correct, 1),
+            (self.submit_subtasks, 1),
             (self.exclude, 1.5),
             (self.disqualify, 1.5),
             (self.erase, 0.6),
@@ -124,8 +126,8 @@ class Generator:
             upload = replace(upload, points=self.points(cases), mode="max_subtask" if self.chance(0.6) else "max")
         self.steps.append(upload)
 
-    def upload(self) -> None:
-        problem = self.problem()
+    def upload(self, problem: str | None = None) -> None:
+        problem = problem or self.problem()
         versions = [step for step in self.steps if isinstance(step, Upload) and step.problem == problem]
         last = versions[-1]
         cases = self.random.choice([cases for cases in CASES if cases != last.cases])
@@ -140,7 +142,7 @@ class Generator:
         ]
         if last.points is not None:
             choices.append((replace(last, points=self.points(last.cases)), 4))
-            choices.append((replace(last, mode="max_subtask" if last.mode == "max" else "max"), 1))
+            choices.append((replace(last, mode="max_subtask" if last.mode == "max" else "max"), 2))
         self.steps += self.random.choices([upload for upload, _ in choices], [weight for _, weight in choices])
 
     def submit(self) -> None:
@@ -170,12 +172,34 @@ class Generator:
         if canceled and self.chance(0.5):
             selection = Selection(targets=(Target(canceled[-1].name, canceled[-1].user),))
         self.steps.append(Compare(name, selection))
+        in_between: list[Callable[[], None]] = [self.upload, self.submit, self.rejudge, self.exclude, self.disqualify]
         for _ in range(self.random.choice([0, 0, 1, 2])):
-            self.random.choice([self.upload, self.submit, self.rejudge, self.exclude, self.disqualify])()
+            self.random.choice(in_between)()
         if self.chance(0.1):
             self.steps.append(Discard(name))
         elif self.chance(0.9):
             self.steps.append(Apply(name, (self.user(),) if self.chance(0.4) else (), self.chance(0.1)))
+
+    def correct(self) -> None:
+        """Compares a submission with a new version, although its verdict may be kept or rejudged in the meantime."""
+        name, target = self.name(), self.random.choice(self.targets())
+        step = self.steps[target.name]
+        assert isinstance(step, Submit | Import | Grade)
+        self.upload(step.problem)
+        self.steps.append(Compare(name, Selection(step.problem, self.random.choice([TENANT, step.scope]))))
+        if self.chance(0.3):
+            self.steps.append(Rejudge(target, is_canceled=True))
+        self.steps.append(Apply(name, (target.user,) if self.chance(0.5) else ()))
+        if self.chance(0.3):
+            self.look()
+
+    def submit_subtasks(self) -> None:
+        """One user earns different groups with two submissions."""
+        user, problem, scope = self.user(), self.problem(), self.scope()
+        for program in self.random.sample(["0", "12"], 2):
+            self.steps.append(Submit(self.name(), user, problem, scope, program))
+        if self.chance(0.5):
+            self.upload(problem)
 
     def exclude(self) -> None:
         excluded = [step.target for step in self.steps if isinstance(step, Exclude)]
@@ -194,6 +218,8 @@ class Generator:
             self.disqualify()
 
     def erase(self) -> None:
+        if self.chance(0.3):
+            self.expire()
         scope = TENANT if self.chance(0.5) else self.scope(2)
         self.steps.append(ChangeUser("erase", self.user(), scope, self.chance(0.3)))
 

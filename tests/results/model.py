@@ -7,7 +7,7 @@ a killed action got.
 from dataclasses import dataclass, field
 from datetime import datetime
 
-from scoring import Fingerprint, Scale, Verdict, fingerprint, judge, points_of
+from scoring import Fingerprint, Points, Scale, Verdict, fingerprint, judge, points_of
 from steps import TENANT, Program, Scope, Selection, Target, Upload
 
 
@@ -248,7 +248,9 @@ class Model:
             self.gradings.setdefault((one.scope, one.problem), {})[one.user] = hand_in
 
     def is_reviewable(self, one: Submission) -> bool:
-        return not (one.is_expired or self.is_excluded(one) or self.is_outdated(one))
+        """Whether it counts with a verdict of the current version, so that its grade depends on the proof."""
+        is_current = one.verdict is not None and one.verdict.fingerprint == self.current(one.problem)
+        return is_current and not (one.is_expired or self.is_excluded(one))
 
     def reviewable(self, scope: Scope, problem: str) -> list[HandIn]:
         return [one for one in self.gradings.get((scope, problem), {}).values() if self.is_reviewable(one.submission)]
@@ -295,20 +297,33 @@ class Model:
         for one in hand_ins:
             if one.submission.verdict and one.submission.verdict.merit:
                 one.download.cleared_for = current
+        for one in self.gradings[scope, problem].values():
+            # A kept verdict is an operator's decision, so it doesn't need a proof.
+            if one.submission.kept_for == current and not (
+                one.submission.is_expired or self.is_excluded(one.submission)
+            ):
+                one.is_withheld = one.needs_grading
         for one in hand_ins:
             one.is_withheld = one.needs_grading or self.is_suspect(one) or not self.is_proven(scope, problem)
 
     # What follows from any action without anybody asking
 
-    def settle(self) -> None:
+    def first_scales(self) -> dict[tuple[Scope, str], set[Scale]]:
+        """The points of the scores that count in a contest or course that doesn't have points of its own yet."""
+        found: dict[tuple[Scope, str], set[Scale]] = {}
         for one, verdict in self.counted():
-            scale = self.scale(TENANT, one.problem)
-            if scale and verdict.score:
+            if verdict.score and (current := self.scale(TENANT, one.problem)):
                 points = verdict.score.out_of
-                if not points.groups and points.total == scale.points.total:
-                    points = scale.points
+                scale = current if points == Points(current.points.total) else Scale(points, current.mode)
                 for scope in one.scope.parts():
-                    self.scales.setdefault((scope, one.problem), Scale(points, scale.mode))
+                    if (scope, one.problem) not in self.scales:
+                        found.setdefault((scope, one.problem), set()).add(scale)
+        return found
+
+    def settle(self) -> None:
+        for key, (scale,) in self.first_scales().items():
+            self.scales[key] = scale
+        for one, verdict in self.counted():
             if verdict.is_accepted:
                 self.balloons |= {(scope, one.user, one.problem) for scope in [TENANT, *one.scope.parts()]}
         for scope, problem in self.gradings:
