@@ -33,8 +33,8 @@ class Submission:
     requested: int = 0
     # When it got its verdict, by the same clock. It's 0 for an imported verdict.
     judged: int = 0
-    # An operator left it out of a comparison with this version.
-    kept_for: Fingerprint | None = None
+    # An operator left its verdict out of comparisons with these versions.
+    kept_for: tuple[Fingerprint | None, ...] = ()
 
     def time(self, trusts: bool = True) -> datetime:
         return min(self.arrival, self.submitted_at) if trusts and self.submitted_at else self.arrival
@@ -116,7 +116,7 @@ class Model:
     def is_outdated(self, one: Submission) -> bool:
         if one.is_expired or not one.verdict or not one.verdict.fingerprint:
             return False
-        return self.current(one.problem) not in (one.verdict.fingerprint, one.kept_for)
+        return self.current(one.problem) not in (one.verdict.fingerprint, *one.kept_for)
 
     def hand_in(self, scope: Scope, problem: str, user: str) -> HandIn | None:
         return self.gradings.get((scope, problem), {}).get(user)
@@ -144,7 +144,7 @@ class Model:
             self.open_balloons.add((one.user, one.problem))
 
     def give(self, one: Submission, verdict: Verdict, requested: int) -> None:
-        one.verdict, one.requested, one.is_canceled, one.kept_for = verdict, requested, False, None
+        one.verdict, one.requested, one.is_canceled, one.kept_for = verdict, requested, False, ()
         one.judged = self.tick()
         hand_in = self.hand_in(one.scope, one.problem, one.user)
         if hand_in and hand_in.submission is one:
@@ -154,7 +154,9 @@ class Model:
         self.give(one, judge(one.program, self.versions[one.problem]), self.tick())
 
     def cancel(self, one: Submission) -> None:
-        one.requested, one.is_canceled = self.tick(), one.verdict is None
+        """A canceled rejudge of a verdict leaves no trace."""
+        if one.verdict is None:
+            one.requested, one.is_canceled = self.tick(), True
 
     def select(self, selection: Selection) -> list[Submission]:
         named = [self.find(target) for target in selection.targets]
@@ -174,7 +176,8 @@ class Model:
             return
         for scope in selection.scope.parts():
             for problem in [selection.problem] if selection.problem else self.versions:
-                if scale := self.scale(TENANT, problem):
+                # Without a score so far, it has nothing to move.
+                if (scope, problem) in self.scales and (scale := self.scale(TENANT, problem)):
                     self.scales[scope, problem] = scale
 
     def rejudge_batch(self, selection: Selection) -> None:
@@ -197,7 +200,7 @@ class Model:
             if comparison.is_overtaken(one):
                 continue
             if one in left_out:
-                one.kept_for = verdict.fingerprint
+                one.kept_for += (verdict.fingerprint,)
             else:
                 self.give(one, verdict, comparison.requested)
 
@@ -299,7 +302,7 @@ class Model:
                 one.download.cleared_for = current
         for one in self.gradings[scope, problem].values():
             # A kept verdict is an operator's decision, so it doesn't need a proof.
-            if one.submission.kept_for == current and not (
+            if current in one.submission.kept_for and not (
                 one.submission.is_expired or self.is_excluded(one.submission)
             ):
                 one.is_withheld = one.needs_grading
