@@ -88,6 +88,9 @@ class Generator:
     def problem(self) -> str:
         return self.random.choice([step.problem for step in self.steps if isinstance(step, Upload)])
 
+    def versions(self, problem: str) -> list[Upload]:
+        return [step for step in self.steps if isinstance(step, Upload) and step.problem == problem]
+
     def scope(self, count: int = len(SCOPES)) -> Scope:
         """One of the first `count` of SCOPES."""
         return self.random.choices(SCOPES[:count], self.scope_weights[:count])[0]
@@ -128,7 +131,7 @@ class Generator:
 
     def upload(self, problem: str | None = None) -> None:
         problem = problem or self.problem()
-        versions = [step for step in self.steps if isinstance(step, Upload) and step.problem == problem]
+        versions = self.versions(problem)
         last = versions[-1]
         cases = self.random.choice([cases for cases in CASES if cases != last.cases])
         needs_points = isinstance(last.points, tuple) and len(cases) != len(last.cases)
@@ -188,7 +191,9 @@ class Generator:
         self.upload(step.problem)
         self.steps.append(Compare(name, Selection(step.problem, self.random.choice([TENANT, step.scope]))))
         if self.chance(0.3):
-            self.steps.append(Rejudge(target, is_canceled=True))
+            compared = self.versions(step.problem)[-1]
+            self.upload(step.problem)
+            self.steps += [Rejudge(target, is_canceled=self.chance(0.3)), compared]
         self.steps.append(Apply(name, (target.user,) if self.chance(0.5) else ()))
         if self.chance(0.3):
             self.look()
@@ -198,7 +203,11 @@ class Generator:
         user, problem, scope = self.user(), self.problem(), self.scope()
         for program in self.random.sample(["0", "12"], 2):
             self.steps.append(Submit(self.name(), user, problem, scope, program))
-        if self.chance(0.5):
+        last = self.versions(problem)[-1]
+        if last.points is not None and self.chance(0.4):
+            cases = "01" if len(last.cases) == 3 else "012"
+            self.steps.append(replace(last, cases=cases, points=self.points(cases), mode="max_subtask"))
+        elif self.chance(0.5):
             self.upload(problem)
 
     def exclude(self) -> None:

@@ -106,6 +106,9 @@ class Model:
     def is_excluded(self, one: Submission) -> bool:
         return one.is_excluded or self.is_disqualified(one)
 
+    def is_standing(self, one: Submission) -> bool:
+        return not (one.is_expired or self.is_excluded(one))
+
     def counted(self, scope: Scope = TENANT) -> list[tuple[Submission, Verdict]]:
         within = [one for one in self.submissions if scope.covers(one.scope) and not self.is_excluded(one)]
         return [(one, one.verdict) for one in within if one.verdict]
@@ -253,7 +256,7 @@ class Model:
     def is_reviewable(self, one: Submission) -> bool:
         """Whether it counts with a verdict of the current version, so that its grade depends on the proof."""
         is_current = one.verdict is not None and one.verdict.fingerprint == self.current(one.problem)
-        return is_current and not (one.is_expired or self.is_excluded(one))
+        return is_current and self.is_standing(one)
 
     def reviewable(self, scope: Scope, problem: str) -> list[HandIn]:
         return [one for one in self.gradings.get((scope, problem), {}).values() if self.is_reviewable(one.submission)]
@@ -302,9 +305,7 @@ class Model:
                 one.download.cleared_for = current
         for one in self.gradings[scope, problem].values():
             # A kept verdict is an operator's decision, so it doesn't need a proof.
-            if current in one.submission.kept_for and not (
-                one.submission.is_expired or self.is_excluded(one.submission)
-            ):
+            if current in one.submission.kept_for and self.is_standing(one.submission):
                 one.is_withheld = one.needs_grading
         for one in hand_ins:
             one.is_withheld = one.needs_grading or self.is_suspect(one) or not self.is_proven(scope, problem)
