@@ -37,7 +37,7 @@ use judge_relay_operations::{Outcome, Session};
 pub use judge_relay_package::Input;
 use judge_relay_store::StoreResult;
 use judge_relay_store::audit::{self, Action, DONE};
-use judge_relay_store::problems::scales;
+use judge_relay_store::reports::scales;
 use serde_json::json;
 
 pub use self::doubted_cases::DoubtedCase;

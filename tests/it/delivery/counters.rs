@@ -27,8 +27,8 @@ impl TestDatabase {
     async fn counters(&self, suffix: &str) -> Vec<String> {
         let mut all = Vec::new();
         for table in TABLES {
-            // Two columns exist only in the view of first accepts.
-            let row = "to_jsonb(c) - 'submission_id' - 'earlier_unjudged'";
+            // Three columns exist only in the view of first accepts.
+            let row = "to_jsonb(c) - 'submission_id' - 'earlier_unjudged' - 'arrived_at'";
             all.extend(self.rows(&format!("select ({row})::text from {table}{suffix} c order by 1")).await);
         }
         all

@@ -19,8 +19,9 @@ use judge_relay_judging::encoding::Encoding;
 use judge_relay_judging::problem::scoring::Points;
 use judge_relay_operations::common::retry::again;
 use judge_relay_operations::{OperationError, Outcome, Session};
-use judge_relay_store::problems::{self, Version, scales};
+use judge_relay_store::problems::{self, Version};
 use judge_relay_store::reports::names::{self, NameKind};
+use judge_relay_store::reports::scales;
 use uuid::Uuid;
 
 use super::class::{Class, with_verdict};

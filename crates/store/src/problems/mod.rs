@@ -20,7 +20,6 @@ pub mod files;
 pub mod languages;
 pub mod listing;
 pub mod runs;
-pub mod scales;
 pub mod trials;
 pub mod upload;
 pub mod verifications;

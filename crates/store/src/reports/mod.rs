@@ -9,7 +9,8 @@
 //! | Work that makes no progress | [`stalls`] |
 //!
 //! Tables: `names`, `submission_search`, `submission_counts`, `submission_changes`, `journey_statistics`,
-//! `journey_statistics_mark`, `uncounted_submissions`, `storage_samples`, `chosen_submissions`.
+//! `journey_statistics_mark`, `uncounted_submissions`, `storage_samples`, `chosen_submissions`, `gradings`,
+//! `grading_changes`.
 //!
 //! Invariants:
 //!
@@ -25,6 +26,7 @@ pub mod open_transactions;
 pub mod outbox_reads;
 pub mod programs;
 pub mod result_table;
+pub mod scales;
 pub mod search;
 pub mod selection;
 pub mod stalls;

@@ -27,7 +27,7 @@ use uuid::Uuid;
 
 use crate::audit::{self, Action, Answered, Creation, DONE, find_by_key, hash_of};
 use crate::db::sql::{clock_timestamp, decoded, json_row, sql_file};
-use crate::problems::scales;
+use crate::reports::scales;
 use crate::reports::selection::{Selection, queued};
 use crate::schema::rejudge_batches;
 use crate::{OrUnknown, Pool, StoreResult};

@@ -14,7 +14,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncC
 use uuid::Uuid;
 
 use crate::db::sql::{Sql, row, sql, sql_file};
-use crate::problems::scales;
+use crate::reports::scales;
 use crate::reports::selection::is_kept;
 use crate::{Pool, StoreResult};
 
