@@ -369,8 +369,7 @@ CREATE TABLE grading_changes (
     problem_id text COLLATE "C" NOT NULL,
     course_id text COLLATE "C" NOT NULL,
     contest_id text COLLATE "C" NOT NULL,
-    queued_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
-    due_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    due_at timestamp with time zone NOT NULL DEFAULT clock_timestamp() + '00:00:00.5'::interval,
     CONSTRAINT grading_changes_pkey PRIMARY KEY (id)
 );
 CREATE INDEX grading_changes_by_grading ON grading_changes USING btree (tenant, problem_id, course_id, contest_id);

@@ -43,8 +43,8 @@ create table grading_changes (
     problem_id text collate "C" not null,
     course_id text collate "C" not null,
     contest_id text collate "C" not null,
-    queued_at timestamptz not null default clock_timestamp(),
-    due_at timestamptz not null default clock_timestamp()
+    -- The delay lets one review cover many verdicts.
+    due_at timestamptz not null default clock_timestamp() + interval '500 milliseconds'
 );
 create index grading_changes_by_grading on grading_changes (tenant, problem_id, course_id, contest_id);
 create index grading_changes_by_time on grading_changes (due_at);

@@ -322,7 +322,7 @@ class Comparer:
         self.expect("grading: status", response.status_code, 200 if hand_ins else 404, where)
         if response.is_error:
             return
-        report, scale = response.json(), self.model.scale(scope, problem)
+        report = response.json()
         found: dict[str, Json] = {}
         expected: dict[str, Json] = {}
         for row in report["hand_ins"]:
@@ -335,7 +335,7 @@ class Comparer:
             expected[user] = {"submission_id": hand_in.submission, "grade": None, "solved": None, "feedback": None}
             if isinstance(grade, bool):
                 expected[user] |= {"solved": grade, "feedback": f"solved: {'yes' if grade else 'no'}"}
-            elif grade is not None and scale:
+            elif grade is not None and (scale := tables.scale_of_grade(self.model, hand_in.submission)):
                 feedback = f"points: {plain(rounded(grade, 2))} of {scale.points.total}"
                 expected[user] |= {"grade": grade, "feedback": feedback}
         self.expect_rows("grading", found, expected, where)

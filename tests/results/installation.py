@@ -225,7 +225,8 @@ class Tenant:
         """Has retention delete these submissions. It only ages times that no result shows."""
 
         def is_swept() -> bool:
-            if not self.exists("select from submissions where id = any(%(ids)s::uuid[])", ids=ids):
+            left = self.sql("select id from submissions where id = any(%(ids)s::uuid[]) order by id", ids=ids)
+            if not left:
                 return True
             self.sql("update submissions set updated_at = '2000-01-01' where id = any(%(ids)s::uuid[])", ids=ids)
             self.sql(
@@ -235,7 +236,7 @@ class Tenant:
             )
             # The sweeper doesn't look beyond a page of young submissions, and it only starts once a minute.
             before = "select id from submissions where id < %(first)s order by id desc limit 1"
-            self.sql(f"update sweeps set cursor_id = ({before}) where kind = 'submissions'", first=min(ids))
+            self.sql(f"update sweeps set cursor_id = ({before}) where kind = 'submissions'", first=left[0]["id"])
             checked(self.installation.admin.post("/v1/admin/actors/RetentionSweeper:restart"))
             return False
 

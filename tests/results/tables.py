@@ -6,7 +6,7 @@ from datetime import datetime
 from decimal import Decimal
 
 from model import HandIn, Model, Submission
-from scoring import best
+from scoring import Scale, best
 from steps import TENANT, Scope
 
 
@@ -107,10 +107,18 @@ def solved(model: Model, scope: Scope) -> set[tuple[str, str]]:
     return {(one.user, one.problem) for one, verdict in model.counted(scope) if verdict.is_accepted}
 
 
+def scale_of_grade(model: Model, one: Submission) -> Scale | None:
+    """Only a contest or course has points that stay, so an outdated grade without one keeps those of its verdict."""
+    scale = model.scale(one.scope, one.problem)
+    if scale and one.verdict and one.verdict.score and one.scope == TENANT and model.is_outdated(one):
+        return Scale(one.verdict.score.out_of, scale.mode)
+    return scale
+
+
 def grade(model: Model, hand_in: HandIn) -> Decimal | bool | None:
     """Its points or, for a pass-fail problem, whether it's solved."""
     one = hand_in.submission
     if hand_in.is_withheld or model.is_excluded(one) or not one.verdict:
         return None
-    scale = model.scale(one.scope, one.problem)
+    scale = scale_of_grade(model, one)
     return best([one.verdict.score], scale)[0] if scale and one.verdict.score else one.verdict.is_accepted

@@ -71,7 +71,7 @@ query! {
         to: Option<DateTime<Utc>> = time(),
         /// Only pending or judging submissions that haven't changed for more than this many seconds.
         stuck_seconds: Option<i32> = seconds(),
-        /// If true, only submissions that were judged or queued with an older version of an uploaded problem, except
+        /// If true, only submissions that were judged or queued with an outdated version of an uploaded problem, except
         /// for verdicts that an operator kept when applying a comparison with the current version. If false, only those
         /// that use the current version.
         outdated: Option<bool> = boolean(),

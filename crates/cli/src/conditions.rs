@@ -53,7 +53,7 @@ pub(super) struct Conditions {
     /// Only submissions in this language.
     #[arg(long, help_heading = "Conditions")]
     language: Option<String>,
-    /// Only submissions that were judged or queued with an older version of an uploaded problem. Verdicts that you
+    /// Only submissions that were judged or queued with an outdated version of an uploaded problem. Verdicts that you
     /// kept when applying a comparison with the current version are left out.
     #[arg(long, help_heading = "Conditions")]
     outdated: bool,

@@ -49,7 +49,12 @@ pub(super) async fn read(
         again(async || standings::passed_languages(pool, tenant, &version.problem_id, version.id).await).await?
     };
     let filter = key.result_filter();
-    let students = again(async || standings::count_students(pool, tenant, &filter, version.id).await).await?;
+    // Likewise, the students only matter without a model solution.
+    let students = if models.is_empty() {
+        again(async || standings::count_students(pool, tenant, &filter, version.id).await).await?
+    } else {
+        Default::default()
+    };
     Ok(Evidence {
         case_names: definition.cases.clone(),
         drivers,

@@ -7,6 +7,7 @@ use judge_relay_base::visible;
 use judge_relay_grading::download::Download;
 use judge_relay_grading::feedback::{FeedbackFile, name_of, path_of_feedback, text_of_grade};
 use judge_relay_grading::grades::evidence::Evidence;
+use judge_relay_grading::grades::hand_in::HandIn;
 use judge_relay_grading::grades::outcome::Outcome as HandInOutcome;
 use judge_relay_grading::grades::rounded;
 use judge_relay_grading::projects::doubts::Doubt;
@@ -149,7 +150,7 @@ impl Writer<'_> {
         }
         let points = one.score.filter(|_| outcome.grade.is_ok());
         let points = points.map(|points| format!("points of this file: {}\n", rounded(points))).unwrap_or_default();
-        if (one.is_verdict_kept || outcome.hand_in.is_outdated) && may_be_drivers_fault(one, self.evidence) {
+        if may_be_drivers_fault(one, &outcome.hand_in, self.evidence) {
             points + text_of_verdict(name).as_str()
         } else {
             points + verdict
@@ -158,6 +159,8 @@ impl Writer<'_> {
 }
 
 /// Whether an older driver, whose errors can't be told from the student's, may have kept the program from compiling.
-fn may_be_drivers_fault(one: &Graded, evidence: &Evidence) -> bool {
-    evidence.drivers.contains_key(&one.language) && one.verdict.as_deref() == Some("compile_error")
+fn may_be_drivers_fault(one: &Graded, hand_in: &HandIn, evidence: &Evidence) -> bool {
+    (one.is_verdict_kept || hand_in.is_outdated)
+        && evidence.drivers.contains_key(&one.language)
+        && one.verdict.as_deref() == Some("compile_error")
 }

@@ -94,7 +94,8 @@ impl<'a> Verifier<'a> {
     }
 }
 
-/// What's known now. It starts a verification if one is needed, unless one has just ended without finding out.
+/// What's known now. It starts a verification if one is needed, unless one has just ended without finding out. The
+/// next would end in the same way, whereas one that has timed out may only have lacked a judge.
 pub(super) async fn so_far(session: Session<'_>, version: &Version) -> Outcome<Verified> {
     let mut verifier = Verifier::new(session, &Limits::COMMAND, &|_| ());
     if again(async || verifications::has_just_ended(session.pool, version.id).await).await? {

@@ -53,6 +53,7 @@ insert into problem_files (id, tenant, sha256, bytes) values ('$id', 'judge', re
 insert into problem_file_chunks select id, 0, decode('$zip', 'hex') from problem_files where id = '$id';
 insert into problem_version_files
 select v.id, f.id from problem_versions v, problem_files f where v.problem_id = '$id' and f.sha256 = repeat('0', 64);
+insert into gradings (tenant, course_id, contest_id, problem_id) values ('judge', '', '', '$id');
 insert into hand_ins (tenant, course_id, contest_id, problem_id, user_id, submission_id, graded_at, details)
 values ('judge', '', '', '$id', 'private-data', '$id', clock_timestamp(), '{
     "platform": "moodle", "is_anonymous": false, "hand_in": {"student": "private-data", "user": "private-data", "number": 1}

@@ -177,7 +177,7 @@ fn fields(context: &PageContext, courses: &[Choice]) -> Markup {
     } }
 }
 
-/// Whether the deadline ignores the `submitted_at` that the site has sent.
+/// Whether the table ignores the `submitted_at` that the site has sent.
 fn is_by_arrival(context: &PageContext) -> bool {
     context.given(TRUST) == "false"
 }

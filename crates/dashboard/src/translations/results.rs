@@ -5,7 +5,7 @@ labels! {
     ResultsHelp "Each user's best result on each problem. Compile errors don't count as attempts."
         "每位用户在各题的最好成绩。尝试次数不含编译错误。"
     ShowResults "Show" "显示"
-    DeadlineBy "Apply the deadline to" "截止时间依据"
+    DeadlineBy "Base times and the deadline on" "时间与截止时间依据"
     DeadlineByArrival "the time of arrival" "到达时间"
     DeadlineBySite "the site's submission time" "站点提交时间"
     NoResults "No submissions match these filters." "没有可计入此表的提交。"

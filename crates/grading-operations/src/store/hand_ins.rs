@@ -185,12 +185,13 @@ pub async fn add_written(pool: &Pool, tenant: &str, key: &GradingKey, grades: &[
     Ok(())
 }
 
-/// Forgets its confirmations too. Returns the number of students that the grading had.
+/// Forgets its confirmations too. Returns the number of students that the grading had. Like a review, it locks the
+/// grading's own row first.
 pub async fn delete(pool: &Pool, tenant: &str, key: &GradingKey) -> StoreResult<i64> {
     let statement = sql!(
-        "with stored as (delete from hand_ins where {of_grading} returning user_id),
-              chosen as (delete from chosen_submissions where {of_grading} returning user_id),
-              forgotten as (delete from gradings where {of_grading}),
+        "with forgotten as (delete from gradings where {of_grading} returning 1),
+              stored as (delete from hand_ins where {of_grading} and exists (table forgotten) returning user_id),
+              chosen as (delete from chosen_submissions where {of_grading} and exists (table forgotten) returning user_id),
               confirmed as (
                   delete from grading_confirmations using problem_versions v where v.id = version_id and {of_grading}
               )

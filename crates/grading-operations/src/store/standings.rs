@@ -98,6 +98,7 @@ pub async fn passed_languages(pool: &Pool, tenant: &str, problem_id: &str, versi
 }
 
 row! {
+    #[derive(Default)]
     pub struct StudentCounts {
         pub judged: i64,
         pub accepted: i64,

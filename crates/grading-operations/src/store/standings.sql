@@ -1,12 +1,12 @@
 -- Returns a `Standing` for each of the submissions `ids`. As in the results, a score is converted to the points of its
--- contest or course.
+-- contest or course. The whole tenant's points follow every upload, so an outdated score keeps its own there.
 
 select
     s.id, s.state, s.generation, s.verdict_judge_id, s.verdict,
     result.score::float8 as score,
     result.max_score::float8 as max_score,
     s.excluded_at is not null as is_excluded,
-    {age} as age,
+    age,
     exists (
         select
         from rejudge_items i
@@ -18,11 +18,13 @@ cross join lateral (select * from submissions where id = wanted.id offset 0) s
 left join lateral (
     select problem_version from judge_requests where submission_id = s.id and generation = s.generation offset 0
 ) r on true
+cross join lateral (select {age} as age offset 0) standing
 left join lateral (
     select scale
     from problem_scales scale
     where (tenant, problem_id, scope_id) = ({tenant}, s.problem_id, coalesce(s.contest_id, s.course_id, ''))
         and scope_kind = case when s.contest_id is not null then 'contest' when s.course_id is not null then 'course' else 'all' end
+        and (scope_kind <> 'all' or age <> 'outdated')
     offset 0
 ) found on true
 cross join best_result(found.scale, array[s.score], array[s.max_score], array[s.group_scores]) result

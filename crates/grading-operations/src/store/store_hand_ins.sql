@@ -5,11 +5,20 @@
 --
 -- `withheld`: the users whose grades are withheld even if their submission is the same
 
-with given as (
+-- The update only takes the lock that a review takes first too.
+with locked as (
+    insert into gradings as g (tenant, course_id, contest_id, problem_id)
+    values ({tenant}, {course_id}, {contest_id}, {problem_id})
+    on conflict (tenant, problem_id, course_id, contest_id) do update set has_unchecked_driver = g.has_unchecked_driver
+    returning 1
+),
+
+given as (
     select
         unnest({user_ids}::text[]) as user_id,
         unnest({submission_ids}::uuid[]) as submission_id,
         unnest({details}::text[]) as details
+    from locked
 ),
 
 existing as (
@@ -17,12 +26,6 @@ existing as (
     from given
     left join lateral (select created_at from submissions where id = given.submission_id for key share) s on true
     where given.submission_id is null or s.created_at is not null
-),
-
-known as (
-    insert into gradings (tenant, course_id, contest_id, problem_id)
-    values ({tenant}, {course_id}, {contest_id}, {problem_id})
-    on conflict do nothing
 ),
 
 queued as (

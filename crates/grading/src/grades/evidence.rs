@@ -18,7 +18,8 @@ pub struct Evidence {
     pub drivers: BTreeMap<String, String>,
     /// The languages in which this version has accepted a submission. Only needed if there are drivers.
     pub accepted_languages: BTreeSet<String>,
-    /// The number of the course's students whom this version has judged, and the number that it has accepted.
+    /// The number of the course's students whom this version has judged, and the number that it has accepted. Only
+    /// needed if there's no model solution.
     pub students: usize,
     pub accepted_students: usize,
     /// The model solutions that can be run.
@@ -74,11 +75,12 @@ impl Evidence {
         of_models.chain(&self.accepted_languages).any(|language| self.driver_of(language) == Some(driver))
     }
 
-    /// Whether one of these programs uses a driver that no model solution proves, so that other submissions matter.
+    /// Whether a current result depends on a driver that no model solution proves, so that other submissions matter.
     pub fn has_driver_without_model(&self, graded: &[Graded]) -> bool {
         let accepted = self.models.iter().filter(|model| model.is_accepted());
         let proven = BTreeSet::from_iter(accepted.filter_map(|model| self.driver_of(&model.language)));
-        graded.iter().filter_map(|one| self.driver_of(&one.language)).any(|driver| !proven.contains(driver))
+        let current = graded.iter().filter(|one| one.is_current());
+        current.filter_map(|one| self.driver_of(&one.language)).any(|driver| !proven.contains(driver))
     }
 
     pub fn unchecked(&self, graded: &[Graded]) -> Unchecked {

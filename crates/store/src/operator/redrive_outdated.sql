@@ -1,5 +1,7 @@
 -- Returns those of the submissions whose current request names an older version of their problem: id, generation and lane.
 -- A submission stays with its version if the current one does not take its language.
+--
+-- The fingerprint doesn't matter here: a deleted version may have the current one's, but its files are gone.
 
 select s.id, s.generation, s.lane
 from submissions s

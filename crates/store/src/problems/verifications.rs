@@ -41,7 +41,8 @@ pub struct NewVerification<'a> {
     pub by: &'a str,
 }
 
-/// Adds a verification, and deletes those of its version that ended over a day ago. `None`: too many are unfinished.
+/// Adds a verification, and deletes those of its version that ended over a day ago. The newest complete one stays,
+/// because gradings rely on it until the new one has its verdicts. `None`: too many are unfinished.
 pub async fn add(pool: &Pool, new: NewVerification<'_>) -> StoreResult<Option<Uuid>> {
     let NewVerification { version, is_checker_only, plan, timeout_seconds, by } = new;
     let statement = sql!(
@@ -49,6 +50,11 @@ pub async fn add(pool: &Pool, new: NewVerification<'_>) -> StoreResult<Option<Uu
              delete from verifications
              where (version_id, is_checker_only) = ({version_id}, {is_checker_only})
                  and finished_at < clock_timestamp() - interval '1 day'
+                 and id is distinct from (
+                     select id from verifications
+                     where version_id = {version_id} and not is_checker_only and failure is null and finished_at < deadline_at
+                     order by id desc limit 1
+                 )
          )
          insert into verifications (id, version_id, is_checker_only, plan, started_by, deadline_at)
          select {id}, {version_id}, {is_checker_only}, {plan}, {by},
@@ -125,11 +131,11 @@ pub async fn recent_of_equivalents(pool: &Pool, version_id: Uuid) -> StoreResult
     Ok(statement.load(&mut pool.get().await?).await?)
 }
 
-/// Whether a verification of the version's solutions has ended within the last minute.
+/// Whether a verification of the version's solutions has ended within the last minute, and before its deadline.
 pub async fn has_just_ended(pool: &Pool, version_id: Uuid) -> StoreResult<bool> {
     let statement = sql!(
         "select exists (select from verifications where version_id = {version_id} and not is_checker_only
-                        and finished_at > clock_timestamp() - interval '1 minute')",
+                        and finished_at > clock_timestamp() - interval '1 minute' and finished_at < deadline_at)",
         version_id
     );
     Ok(statement.get_result(&mut pool.get().await?).await?)

@@ -29,8 +29,10 @@ pub async fn move_to_current(
     }
     let statement = sql!(
         "update problem_scales kept
-         set (max_score, group_names, group_points, adds_best_groups)
-             = (current.max_score, current.group_names, current.group_points, current.adds_best_groups)
+         set (max_score, group_names, group_points, adds_best_groups, have_groups_changed) = (
+             current.max_score, current.group_names, current.group_points, current.adds_best_groups,
+             current.have_groups_changed
+         )
          from problem_scales current
          where kept.tenant = {tenant} and ({problem_id}::text is null or kept.problem_id = {problem_id})
              and (kept.scope_kind, kept.scope_id) in (('contest', {contest_id}::text), ('course', {course_id}::text))

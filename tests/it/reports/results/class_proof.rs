@@ -8,6 +8,7 @@ use super::grading_route::last_event;
 use crate::harness::app::{Processes, TestApp};
 use crate::harness::cases::run_cases;
 use crate::harness::course::course_site;
+use crate::harness::database::until;
 use crate::harness::problems::{upload_zip, zip_of};
 use crate::harness::wait::until_equal;
 
@@ -23,7 +24,9 @@ async fn grades_wait_for_a_proof_or_a_confirmation() {
             &a_download_without_points_is_confirmed_only_once,
             &a_stored_grading_follows_a_rejudge,
             &only_a_failing_model_solution_withdraws_the_proof,
+            &verifying_again_keeps_the_proof,
             &an_outdated_grading_shows_what_it_gave,
+            &a_grading_without_a_course_keeps_the_points_that_it_gave,
             &the_whole_course_proves_the_problem,
             &only_a_verdict_of_the_correction_ends_the_mark,
             &deleting_the_problem_releases_no_grade,
@@ -117,6 +120,28 @@ async fn only_a_failing_model_solution_withdraws_the_proof(site: &TestApp<Proces
     assert_eq!(site.database.row(&view).await, "0");
 }
 
+async fn verifying_again_keeps_the_proof(site: &TestApp<Processes>) {
+    let class = Class::new(site, &MODEL).await;
+    class.grade(&download("a.py", &[TWICE]), "").await;
+    let of_problem = format!("version_id in (select id from problem_versions where problem_id = '{}')", class.id);
+    let finished = format!("select bool_and(finished_at is not null) from verifications where {of_problem}");
+    until(&site.database.client, &finished, "t").await;
+    site.database.execute(&format!("update verifications set finished_at = '2020-01-01' where {of_problem}")).await;
+
+    let address = format!("/v1/admin/problems/{}/verifications", class.id);
+    let started = site
+        .send("POST", &address, "operator", &[("Content-Type", "application/json")], r#"{"timeout_seconds": 0}"#)
+        .await;
+    assert!(started.status < 300, "{}", started.json());
+    until(&site.database.client, &finished, "t").await;
+    let reviews = format!("select count(*) from grading_changes where problem_id = '{}'", class.id);
+    until(&site.database.client, &reviews, "0").await;
+    let verifications =
+        format!("select count(*), min(finished_at) < '2021-01-01' from verifications where {of_problem}");
+    assert_eq!(site.database.row(&verifications).await, "2 t");
+    assert_eq!(marks(site, &class).await, json!([false]));
+}
+
 async fn an_outdated_grading_shows_what_it_gave(site: &TestApp<Processes>) {
     for (first_case, grade) in [(&[][..], json!(10.0)), (&WRONG_CASE, Value::Null)] {
         let class = Class::new(site, &[first_case, &MODEL].concat()).await;
@@ -125,6 +150,15 @@ async fn an_outdated_grading_shows_what_it_gave(site: &TestApp<Processes>) {
         let stored = site.read(&address(&class, "report"), "operator").await;
         assert_eq!(json!([column(&stored, "grade"), stored["outdated"]]), json!([[grade], true]));
     }
+}
+
+async fn a_grading_without_a_course_keeps_the_points_that_it_gave(site: &TestApp<Processes>) {
+    let class = Class::new(site, &MODEL).await;
+    last_event(site, &format!("{}/gradings", class.id), &[("hand_ins", &download("a.py", &[TWICE]))]).await;
+    let options = serde_json::from_value(json!({"points": "100"})).unwrap();
+    upload_zip(&site.database.pool, "default", &class.id, &zip_of(&RIGHT_CASE), options).await.unwrap();
+    let stored = site.read(&format!("/v1/admin/problems/{}/gradings/report", class.id), "operator").await;
+    assert_eq!(column(&stored, "grade"), json!([10.0]));
 }
 
 async fn the_whole_course_proves_the_problem(site: &TestApp<Processes>) {

@@ -79,8 +79,9 @@ pub struct SubmissionBody {
     /// A judge request in heng-controller's format, without `callbackUrls`.
     #[schema(value_type = RequestSchema)]
     pub request: Box<RawValue>,
-    /// When the user made the submission, including a time zone offset. The default is now. It's only used during a
-    /// cutover, and to decide whether the submission meets a deadline.
+    /// When the user made the submission, including a time zone offset. The default is now. If it's before the
+    /// arrival, it decides deadlines, first solves, the order of attempts and the times in the results. It's also used
+    /// during a cutover.
     pub submitted_at: Option<DateTime<Utc>>,
     /// Overrides the cutover rule. If the key belongs to a shadow, `live` also submits it live. A key that's already
     /// live stays live.

@@ -90,8 +90,8 @@ pub struct ResultCell {
     pub unjudged: bool,
     /// Whether a grading withholds the user's grade. The cell then has no score and isn't solved.
     pub withheld: bool,
-    /// Whether any submission got its verdict from an older version of the problem, in which case a rejudge may change
-    /// the cell. Verdicts that an operator kept when applying a comparison don't count.
+    /// Whether any submission got its verdict from an outdated version of the problem, in which case a rejudge may
+    /// change the cell. Verdicts that an operator kept when applying a comparison don't count.
     pub outdated: bool,
     /// The newest submission, or null if it has expired.
     pub last_submission_id: Option<Uuid>,

@@ -61,7 +61,7 @@ pub struct SubmissionSummary {
     pub max_score: Option<Points>,
     /// The points earned in each group of cases.
     pub groups: Option<Vec<GroupScore>>,
-    /// When it was submitted.
+    /// When it arrived. The results go by its `submitted_at` instead if that's earlier.
     pub created_at: DateTime<Utc>,
     /// When its state or generation last changed.
     pub updated_at: DateTime<Utc>,

@@ -35,6 +35,7 @@ where b.id = {batch}
     )
     and not exists (select 1 from rejudge_items i where i.batch_id = b.id and i.state = 'begun' offset 0)
     and case
+        when b.is_shadow and b.state <> 'applying' then true
         when exists (select 1 from grading_changes c where c.tenant = b.tenant offset 0) or exists (
             select 1
             from verifications v

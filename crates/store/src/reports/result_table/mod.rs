@@ -53,11 +53,12 @@ impl ResultFilter {
         PageQuery { tenant, filter: self, after: "", limit: 0 }.in_scope()
     }
 
-    /// The condition that a chosen submission replaces the submission `s`.
+    /// The condition that a hand-in replaces the submission `s`, even if that hand-in couldn't be submitted.
     pub fn yields_to_choice(&self) -> Sql<'_> {
         sql!(
             "exists (select from result_entries e
-                     where e.source = 'submission' and e.id = s.id and e.is_replaced and {is_covered}
+                     where e.source = 'submission' and e.id = s.id
+                         and (e.is_replaced or e.is_withheld and not e.is_chosen) and {is_covered}
                      offset 0)",
             is_covered = self.is_covered()
         )

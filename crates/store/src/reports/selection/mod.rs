@@ -111,7 +111,7 @@ pub struct Selection {
     /// Only submissions in this language. You can use any of its names.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub language: Option<String>,
-    /// If true, only submissions that were judged or queued with an older version of an uploaded problem, except for
+    /// If true, only submissions that were judged or queued with an outdated version of an uploaded problem, except for
     /// verdicts that an operator kept when applying a comparison with the current version. If false, only those that
     /// use the current version.
     #[serde(skip_serializing_if = "Option::is_none")]
