@@ -207,8 +207,8 @@ fn warnings_of_kept_scales(kept: &[KeptScale], problem_id: &str, tenant: &str) -
         let conditions = format!("{} {}", shell::option("problem", problem_id), shell::option(scope_kind, scope_id));
         let command = shell::command(&format!("rejudge batch {conditions} --outdated --wait"), tenant);
         format!(
-            "the {scope_kind} {scope_id} keeps the problem's earlier scoring, with {max_score} points. To give it the \
-             current one, run `{command}`"
+            "the contest or course {scope_id} keeps the problem's earlier scoring, with {max_score} points. To give it \
+             the current one, run `{command}`"
         )
     };
     let mut warnings = Vec::from_iter(kept.iter().map(warning));

@@ -154,10 +154,12 @@ async fn an_outdated_grading_shows_what_it_gave(site: &TestApp<Processes>) {
 
 async fn a_grading_without_a_course_keeps_the_points_that_it_gave(site: &TestApp<Processes>) {
     let class = Class::new(site, &MODEL).await;
-    last_event(site, &format!("{}/gradings", class.id), &[("hand_ins", &download("a.py", &[TWICE]))]).await;
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("ann.py"), TWICE).unwrap();
+    site.print(&["submissions", "submit", folder.path().to_str().unwrap(), "--problem", &class.id]);
     let options = serde_json::from_value(json!({"points": "100"})).unwrap();
     upload_zip(&site.database.pool, "default", &class.id, &zip_of(&RIGHT_CASE), options).await.unwrap();
-    let stored = site.read(&format!("/v1/admin/problems/{}/gradings/report", class.id), "operator").await;
+    let stored = site.print(&["gradings", "--json", "show", &class.id]).parse().unwrap();
     assert_eq!(column(&stored, "grade"), json!([10.0]));
 }
 
