@@ -429,14 +429,10 @@ from (
         rows between unbounded preceding and unbounded following
     )
 ) cell
-left join lateral (
-    select scale
-    from problem_scales scale
-    where (scale.tenant, scale.problem_id, scale.scope_kind, scale.scope_id)
+left join problem_scales scale
+    on (scale.tenant, scale.problem_id, scale.scope_kind, scale.scope_id)
         = (cell.tenant, cell.problem_id, cell.scope_kind, cell.scope_id)
-    offset 0
-) found on true
-cross join best_result(found.scale, scores, max_scores, group_scores) result
+cross join best_result(scale, scores, max_scores, group_scores) result
 where place < 2;
 
 create or replace view first_accepts_now with (security_barrier) as
