@@ -7,23 +7,26 @@ where (k.tenant, k.idempotency_key) = (s.tenant, s.idempotency_key)
     and k.submitted_at < s.created_at
     and s.backdated_to is null;
 
-with made as materialized (
-    select id, backdated_to as at from submissions where backdated_to is not null
-    union all
-    select submission_id, submitted_at from expired_submission_times
-),
-
-scores as (
-    update counted_scores c
-    set submitted_at = made.at, arrived_at = c.submitted_at
-    from made
-    where made.id = c.submission_id and made.at < c.submitted_at
+-- These are lookups by key. The statistics don't know the new times yet, so a join could take quadratic time.
+update counted_scores c
+set arrived_at = submitted_at, submitted_at = coalesce(
+    (select backdated_to from submissions where id = c.submission_id),
+    (select t.submitted_at from expired_submission_times t where t.submission_id = c.submission_id)
 )
+where submitted_at > coalesce(
+    (select backdated_to from submissions where id = c.submission_id),
+    (select t.submitted_at from expired_submission_times t where t.submission_id = c.submission_id)
+);
 
 update accepted_submissions a
-set made_at = made.at
-from made
-where made.id = a.submission_id and made.at < a.submitted_at;
+set made_at = coalesce(
+    (select backdated_to from submissions where id = a.submission_id),
+    (select t.submitted_at from expired_submission_times t where t.submission_id = a.submission_id)
+)
+where submitted_at > coalesce(
+    (select backdated_to from submissions where id = a.submission_id),
+    (select t.submitted_at from expired_submission_times t where t.submission_id = a.submission_id)
+);
 
 insert into problem_scales (
     tenant, problem_id, scope_kind, scope_id, max_score, group_names, group_points, adds_best_groups,
@@ -42,7 +45,12 @@ from (
     where scope_id is not null and max_score > 0
     order by tenant, problem_id, scope_kind, scope_id, submitted_at, submission_id
 ) first
-left join problem_scales current using (tenant, problem_id)
+left join lateral (
+    select max_score, group_names, group_points, adds_best_groups, have_groups_changed
+    from problem_scales p
+    where (p.tenant, p.problem_id, p.scope_kind, p.scope_id) = (first.tenant, first.problem_id, 'all', '')
+    offset 0
+) current on true
 cross join lateral (
     select jsonb_agg(name order by number) as names, array_agg(points order by number) as points
     from rows from (jsonb_to_recordset(first.group_scores) as (name text, max_score numeric))

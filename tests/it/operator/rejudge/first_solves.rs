@@ -111,6 +111,23 @@ async fn the_upgrade_keeps_a_first_solve_by_arrival_even_after_a_rejudge() {
 }
 
 #[tokio::test]
+async fn the_upgrade_keeps_the_time_of_an_expired_score_and_accept() {
+    let (database, ann) = with_late_delivery().await;
+    database.accept(ann).await;
+    undo_result_rules(&database.client).await;
+    let expired = "delete from submissions;
+                   update accepted_submissions set submitted_at = '2022-01-01' where user_id = 'ann';
+                   insert into counted_scores
+                   select tenant, problem_id, user_id, submission_id, submitted_at, contest_id, course_id, 1, 1
+                   from accepted_submissions";
+    database.execute(expired).await;
+    redo_result_rules(&database).await;
+    let times = "select source, extract(year from submitted_at + '1 day'), extract(year from arrived_at + '1 day')
+                 from result_entries where submitted_at < arrived_at order by 1";
+    assert_eq!(database.rows(times).await, ["accept 2020 2022", "score 2020 2022"]);
+}
+
+#[tokio::test]
 async fn a_rejudge_moves_the_first_solve_both_ways_and_no_balloon() {
     let database = TestDatabase::fresh().await;
     let early = database.judged(by("ann"), "WrongAnswer").await.submission;
