@@ -52,7 +52,9 @@ async fn a_deletion_keeps_what_others_need() {
 
     let again = upload_pairs(&database.pool, TENANT, "p", CASES).await;
     assert_eq!(again.current.version, 3);
-    assert_eq!(again.outdated_verdicts.unwrap().count, 1);
+    assert_eq!(again.outdated_verdicts.unwrap().count, 0, "the verdict is from the same cases");
+    let changed = upload_pairs(&database.pool, TENANT, "p", &[("other", "case")]).await;
+    assert_eq!(changed.outdated_verdicts.unwrap().count, 1);
     database.rejudge(id).await;
 }
 
