@@ -19,6 +19,8 @@ const LOOK_EVERY: Duration = Duration::from_millis(100);
 const LOG_EVERY: Duration = Duration::from_secs(15);
 /// The status shows a wait for this long after it was last seen, which covers the pause between two tries.
 const ANNOUNCED_FOR: Duration = Duration::from_secs(5);
+/// A look that hangs mustn't hold up the start.
+const LAST_LOOK_MAX: Duration = Duration::from_secs(2);
 
 /// What the watch has found.
 #[derive(Default)]
@@ -26,6 +28,8 @@ pub(super) struct Blockers {
     /// The name of the running migration.
     migration: Mutex<String>,
     vacuumed_tables: Mutex<BTreeSet<String>>,
+    /// Locked while the watch is waiting for PostgreSQL.
+    looking: tokio::sync::Mutex<()>,
 }
 
 row! {
@@ -59,13 +63,21 @@ impl Blockers {
         }
     }
 
+    /// Call it before dropping the watch. Otherwise, PostgreSQL may log a broken pipe when it responds.
+    pub(super) async fn finish_look(&self) {
+        _ = tokio::time::timeout(LAST_LOOK_MAX, self.looking.lock()).await;
+    }
+
     async fn watch_until_error(&self, connector: &Connector, pid: i32) -> StoreResult<Infallible> {
+        let connecting = self.looking.lock().await;
         let mut session = connector.single().await?;
+        drop(connecting);
         let mut previous = Vec::new();
         let mut next_log = Instant::now();
         let mut announced_at: Option<Instant> = None;
         loop {
             tokio::time::sleep(LOOK_EVERY).await;
+            let _looking = self.looking.lock().await;
             let blockers: Vec<Blocker> = sql_file!("blockers.sql", pid).load(&mut *session).await?;
             let vacuums = blockers.iter().filter(|blocker| blocker.is_vacuum);
             self.vacuumed_tables().extend(vacuums.filter_map(|blocker| blocker.table.clone()));

@@ -52,6 +52,7 @@ pub(super) async fn apply_pending(
             let applied = apply(connection, migration, &history, &blockers).await;
             applied.map_err(|error| StoreError::refused(format!("{}: {}", migration.name, error.message())))?;
         }
+        blockers.finish_look().await;
         Ok(pending.iter().map(Migration::version).collect())
     };
     tokio::select! {
