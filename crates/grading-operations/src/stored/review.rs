@@ -1,5 +1,6 @@
 //! Decides which verdicts of a stored grading give grades, so that the results and the SQL views needn't weigh the
-//! evidence. Every change of the evidence queues a review, and a new verdict is withheld until it has had one.
+//! evidence. A change of the evidence queues a review, and a new verdict is withheld until it has had one. Retention
+//! doesn't queue any, because a class that expires page by page would lose the proof of its remaining grades.
 
 use judge_relay_grading::projects::graded::{Graded, Withheld};
 use judge_relay_operations::common::retry::again;
