@@ -6,6 +6,7 @@ use clap::error::ErrorKind;
 use clap::{ArgAction, Args};
 use judge_relay_base::visible;
 use judge_relay_grading::download::file_types::{Extensions, has_zip_extension, is_archive};
+use judge_relay_grading::download::outer_folders::OuterFolder;
 use judge_relay_grading::download::platforms::Platform;
 use judge_relay_grading::feedback::is_zipped;
 use judge_relay_grading::hand_ins::pattern::Pattern;
@@ -52,6 +53,9 @@ pub(super) struct Arguments {
     /// 1 if a hand-in doesn't get a grade or if its grade might be too low.
     #[arg(long, value_enum, ignore_case = true, requires = "problem", conflicts_with = "user")]
     pub(super) platform: Option<Platform>,
+    /// What the outer folder of a plain zip is. Required if it could be either.
+    #[arg(long, value_enum, value_name = "KIND", requires = "problem", conflicts_with_all = ["user", "platform", "pattern"])]
+    pub(super) outer_folder: Option<OuterFolder>,
     /// Moodle's grading worksheet or a gradebook export from Canvas. The command doesn't modify this file.
     #[arg(long, value_name = "FILE", requires_all = ["platform", "grades"])]
     pub(super) gradebook: Option<PathBuf>,

@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use judge_relay_grading::download::platforms::{Layout, MOODLE, Platform};
 use judge_relay_grading::download::{Download, DownloadError};
-use judge_relay_grading::gradebook::{self, ColumnChoice, Gradebook};
+use judge_relay_grading::gradebook::Gradebook;
 use judge_relay_grading::hand_ins::files::Found;
 use judge_relay_grading::hand_ins::namesakes::have_real_names;
 use judge_relay_grading::hand_ins::selection::{Selection, SelectionError, Selector, layout_of, paths_of, platform_of};
@@ -14,6 +14,7 @@ use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_package::Input;
 use judge_relay_store::problems::Version;
 
+use super::gradebook;
 use super::large_zips::LargeZips;
 use super::limits::Excess;
 use super::options::{Options, Origin, Progress};
@@ -41,7 +42,7 @@ impl Inputs {
         if run.options.origin == Origin::AnyPlatform && layout.is_none() && pattern.is_none() {
             download.enter_collection();
         }
-        let gradebook = read_gradebook(run, layout).await?;
+        let gradebook = gradebook::read(run, layout).await?;
         let mut large_zips = LargeZips::default();
         if is_uploaded {
             check_earlier_submissions(run).await?;
@@ -62,9 +63,6 @@ impl Inputs {
         if let Some(hint) = hint {
             run.report(Progress::Hint(hint));
         }
-        if let Some((gradebook, file)) = gradebook.as_ref().zip(run.options.gradebook.as_ref()) {
-            gradebook.check_download(&file.name, &download, &found).map_err(refusal)?;
-        }
         Ok(Inputs { download, layout, found, gradebook })
     }
 }
@@ -82,24 +80,12 @@ async fn read_layout(run: &Run<'_>, download: &Download, is_uploaded: bool) -> O
     let layout = layout_of(download, platform).map_err(|error| bad_layout(&error, is_uploaded))?;
     if platform == Platform::Moodle
         && layout.is_anonymous
-        && let Some(worksheet) = read_gradebook(run, Some(&MOODLE)).await?
+        && let Some(worksheet) = gradebook::read(run, Some(&MOODLE)).await?
         && have_real_names(&paths_of(download), &worksheet.names())
     {
         return Ok(Some(&MOODLE));
     }
     Ok(Some(layout))
-}
-
-async fn read_gradebook(run: &Run<'_>, layout: Option<&'static Layout>) -> Outcome<Option<Gradebook>> {
-    let Options { template, encoding, column, policy, limits, .. } = run.options;
-    let Some((file, layout)) = run.options.gradebook.as_ref().zip(layout) else { return Ok(None) };
-    let options = gradebook::Options {
-        layout,
-        column: ColumnChoice { name: column.as_deref(), problem: &template.problem },
-        problem_points: run.current_version().await?.as_ref().and_then(points_of),
-        policy: *policy,
-    };
-    Gradebook::read(&file.name, &file.content, *encoding, limits.gradebook_cells, options).map(Some).map_err(refusal)
 }
 
 async fn check_earlier_submissions(run: &Run<'_>) -> Outcome<()> {

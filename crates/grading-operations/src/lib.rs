@@ -9,6 +9,7 @@ mod doubted_cases;
 mod earlier;
 mod evidence;
 mod feedback;
+mod gradebook;
 mod inputs;
 mod judging;
 mod large_zips;
@@ -45,7 +46,7 @@ pub use self::feedback::Feedback;
 use self::inputs::Inputs;
 pub use self::limits::Limits;
 pub use self::namesakes::Namesake;
-pub use self::options::{GradebookFile, Observer, Options, Origin, Progress};
+pub use self::options::{Answers, GradebookFile, Observer, Options, Origin, Progress};
 pub use self::report::{Fault, FilledGradebook, GradedProblem, Report, table_as_csv};
 use self::run::Run;
 use self::snapshot::Snapshot;
@@ -64,6 +65,7 @@ pub async fn grade(
 ) -> Outcome<Option<Report>> {
     let run = &Run::begin(session, options, observer).await?;
     let Inputs { download, layout, mut found, gradebook } = Inputs::read(run, hand_ins).await?;
+    gradebook::check(run, gradebook.as_ref(), &download, &found)?;
     let namesakes = namesakes::find(run, &download, &found.programs).await?;
     again(async || record(run, found.hand_ins.len()).await).await?;
     if layout.is_some_and(|layout| layout.platform == Platform::Canvas) {

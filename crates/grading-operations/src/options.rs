@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use judge_relay_grading::download::outer_folders::OuterFolder;
 use judge_relay_grading::download::platforms::Platform;
 use judge_relay_grading::grades::assignment::Policy;
 use judge_relay_grading::hand_ins::pattern::Pattern;
@@ -23,12 +24,19 @@ pub struct Options {
     /// The gradebook's column for the grades.
     pub column: Option<String>,
     pub policy: Policy,
+    pub answers: Answers,
     /// Whether the teacher confirms that the problem is right, although it isn't proven.
     pub confirms: bool,
     /// Whether the problem's outdated submissions in the contest or course are rejudged first.
     pub rejudges: bool,
     pub with_feedback: bool,
     pub limits: Limits,
+}
+
+/// What the teacher says about a download that can be understood in two ways.
+#[derive(Clone, Copy, Default)]
+pub struct Answers {
+    pub outer_folder: Option<OuterFolder>,
 }
 
 /// Who has named the files of the hand-ins.

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use judge_relay_base::visible;
 use judge_relay_grading::grades::assignment::Policy;
-use judge_relay_grading_operations::{self as grading, GradebookFile, Input, Limits, Options, Progress};
+use judge_relay_grading_operations::{self as grading, Answers, GradebookFile, Input, Limits, Options, Progress};
 use judge_relay_operations::{OperationError, Outcome, Session};
 
 use super::operation::{CommandOutput, refused};
@@ -42,6 +42,7 @@ async fn grade(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOu
         gradebook: arguments.gradebook.as_deref().map(read_gradebook).transpose()?,
         column: arguments.column.clone(),
         policy: Policy { scales: arguments.scale, keeps_grades: arguments.keep_grades },
+        answers: Answers { outer_folder: arguments.outer_folder },
         confirms: arguments.write_zeros,
         rejudges: arguments.rejudge,
         with_feedback: arguments.feedback.is_some(),

@@ -6,11 +6,28 @@ use std::fs;
 use std::iter::successors;
 use std::path::{Path, PathBuf};
 
+use clap::ValueEnum;
+
 use super::paths::{composed, is_litter};
 use super::{platforms, zips};
 
 /// Canvas's ids are longer than this, except on a new server. The numbers in a student's `lab_1_2_a.py` are not.
 const OWN_DIGITS_MAX: usize = 2;
+
+/// What the outer folder of a plain zip is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum OuterFolder {
+    /// It contains a file, subfolder or archive for each student.
+    Class,
+    /// It's one student's hand-in.
+    Student,
+}
+
+impl OuterFolder {
+    pub fn of_option(value: &str) -> Option<OuterFolder> {
+        OuterFolder::from_str(value, false).ok()
+    }
+}
 
 /// The relative path of the folders around the platform's files. It is empty if there are none.
 pub(super) fn around_download(top: &Path) -> PathBuf {

@@ -82,6 +82,7 @@ impl Class<'_> {
             policy: Default::default(),
             confirms: false,
             rejudges: false,
+            answers: Default::default(),
             with_feedback: true,
             limits,
         };

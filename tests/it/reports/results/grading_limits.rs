@@ -26,6 +26,7 @@ async fn grade_within(pool: &Pool, download: &[u8], limits: Limits) -> Outcome<R
         policy: Default::default(),
         confirms: false,
         rejudges: false,
+        answers: Default::default(),
         with_feedback: true,
         limits,
     };

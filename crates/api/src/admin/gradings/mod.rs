@@ -6,10 +6,11 @@ pub(crate) mod stored;
 mod stream;
 
 use actix_web::{HttpResponse, web};
+use judge_relay_grading::download::outer_folders::OuterFolder;
 use judge_relay_grading::download::platforms::Platform;
 use judge_relay_grading::grades::assignment::Policy;
 use judge_relay_grading::hand_ins::pattern::Pattern;
-use judge_relay_grading_operations::{GradebookFile, Limits, Options, Origin};
+use judge_relay_grading_operations::{Answers, GradebookFile, Limits, Options, Origin};
 use judge_relay_judging::encoding::Encoding;
 use judge_relay_operations::delivery::submissions::from_file::{Template, parse_option};
 use judge_relay_operations::problems;
@@ -36,6 +37,9 @@ query! {
         /// `moodle`, `canvas` or `blackboard`. By default, it's detected from the paths in the zip
         #[param(value_type = Option<String>)]
         platform: Option<Platform> = parsed("must be moodle, canvas or blackboard", Platform::of_option),
+        /// Whether the outer folder of a plain zip is the `class` or one `student`. Required if it could be either
+        #[param(value_type = Option<String>)]
+        outer_folder: Option<OuterFolder> = parsed("must be class or student", OuterFolder::of_option),
         /// A regular expression that selects the programs by their full path and captures a group named `user`
         pattern: Option<String> = verbatim(),
         /// The encoding of any hand-ins, file names and gradebook that aren't valid UTF-8, such as `gbk` or
@@ -165,6 +169,7 @@ fn options(
         gradebook: gradebook.map(|content| GradebookFile { name: "gradebook.csv".into(), content }),
         column: query.column,
         policy: Policy { scales: query.scale, keeps_grades: query.keep_grades.unwrap_or(true) },
+        answers: Answers { outer_folder: query.outer_folder },
         confirms: query.write_zeros,
         rejudges: query.rejudge,
         with_feedback: true,
