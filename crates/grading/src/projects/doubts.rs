@@ -26,6 +26,8 @@ pub struct Doubt {
     /// The rest of a line.
     pub text: String,
     pub withholds_grade: bool,
+    /// Whether it's about a notebook or an archive that wasn't read, which the teacher can tell us to ignore.
+    pub is_about_unread_file: bool,
     /// The text without any advice for the teacher. `None` also if a secret case may have caused it.
     pub for_student: Option<String>,
 }

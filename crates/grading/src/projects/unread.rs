@@ -17,10 +17,11 @@ pub fn doubt(project: &Project, best: &Graded, paths: &[PathBuf], download: &Dow
     if best.is_excluded || best.verdict.is_none() {
         return None;
     }
-    let text =
-        of_texts(project, download).or_else(|| of_names(paths, download)).or_else(|| of_unopened(paths, download))?;
-    let user = best.program.user.clone();
-    Some(Doubt { user, file: best.program.file.clone(), text, withholds_grade: true, ..Doubt::default() })
+    let of_encoding = of_texts(project, download).or_else(|| of_names(paths, download));
+    let is_about_unread_file = of_encoding.is_none();
+    let text = of_encoding.or_else(|| of_unopened(paths, download))?;
+    let (user, file) = (best.program.user.clone(), best.program.file.clone());
+    Some(Doubt { user, file, text, withholds_grade: true, is_about_unread_file, ..Doubt::default() })
 }
 
 fn of_texts(project: &Project, download: &Download) -> Option<String> {
