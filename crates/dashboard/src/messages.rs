@@ -23,6 +23,7 @@ const CATALOGUES: &[&str] = &[
     include_str!("translations/grading.tsv"),
     include_str!("translations/messages.tsv"),
     include_str!("translations/problems.tsv"),
+    include_str!("translations/remarks.tsv"),
     include_str!("translations/runs.tsv"),
 ];
 /// How deep messages may quote each other.

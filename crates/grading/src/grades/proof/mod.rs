@@ -13,7 +13,7 @@ use crate::projects::graded::{Graded, Withheld};
 /// Without a model solution, one in this many students must be accepted.
 const STUDENTS_PER_ACCEPT: usize = 10;
 /// If this many hand-ins were judged, one of them must have earned something.
-const JUDGED_MIN: usize = 3;
+pub const JUDGED_MIN: usize = 3;
 
 /// What must be true before a hand-in gets a grade. Stored confirmations contain its JSON.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
