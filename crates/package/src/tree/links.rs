@@ -51,7 +51,7 @@ pub fn resolve(mut files: Files, links: &BTreeMap<String, String>) -> Result<Fil
     Ok(files)
 }
 
-fn broken(message: String) -> Content {
+pub fn broken(message: String) -> Content {
     Content { location: FileLocation::BrokenLink(message.into()), size: 0, id: usize::MAX }
 }
 

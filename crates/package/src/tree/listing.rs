@@ -18,6 +18,7 @@ pub const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
 const OTHER_ARCHIVES: [(&[u8], &str); 5] =
     [(b"Rar!", "RAR"), (b"7z\xbc\xaf", "7z"), (GZIP_MAGIC, "gzip"), (b"\xfd7zXZ", "xz"), (b"BZh", "bzip2")];
 
+#[derive(Clone)]
 pub enum Entry {
     File(Content),
     /// A symbolic link, with its target.
@@ -36,7 +37,7 @@ pub struct Content {
 
 #[derive(Clone)]
 pub enum FileLocation {
-    /// A link that cannot be followed, with the message for whoever needs it.
+    /// A link that cannot be followed, or another entry without content, with the message for its reader.
     BrokenLink(Rc<str>),
     Disk(Rc<Path>),
     /// An uncompressed range of a larger file.

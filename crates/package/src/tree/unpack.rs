@@ -10,7 +10,7 @@ use super::listing::{self, Entry, Listing};
 use super::{ENTRIES_MAX, reader_of};
 use crate::{Error, Input, refuse};
 
-/// Creates only plain files and their folders, and only below `folder`, which must be empty. `needed_bytes`
+/// Creates only plain files and folders, and only below `folder`, which must be empty. `needed_bytes`
 /// says after how many bytes the file of a name is cut off. `encoding` is that of the names, unless they're UTF-8.
 pub fn unpack(
     zip: Input,
@@ -25,13 +25,17 @@ pub fn unpack(
     }
     let mut files = Vec::new();
     let mut bytes: u64 = 0;
-    for (name, entry) in entries.iter().filter(|(name, _)| !name.ends_with(['/', '\\'])) {
-        let Entry::File(content) = entry else { refuse!("{name} is a link") };
+    for (name, entry) in &entries {
+        let content = match entry {
+            _ if name.ends_with(['/', '\\']) => None,
+            Entry::File(content) => Some(content),
+            _ => refuse!("{name} is a link"),
+        };
         let parts: Vec<&str> = name.split(['/', '\\']).filter(|part| !matches!(*part, "" | ".")).collect();
-        if parts.is_empty() || parts.contains(&"..") {
+        if (parts.is_empty() && content.is_some()) || parts.contains(&"..") {
             refuse!("the path {name:?} leaves its folder");
         }
-        bytes = bytes.saturating_add(content.size.min(needed_bytes(name)));
+        bytes = bytes.saturating_add(content.map_or(0, |content| content.size.min(needed_bytes(name))));
         files.push((name, folder.join(PathBuf::from_iter(parts)), content));
     }
     if bytes > bytes_max {
@@ -39,14 +43,18 @@ pub fn unpack(
     }
     let mut folders = 0;
     for (name, file, content) in files {
+        let own_folder = if content.is_some() { file.parent().unwrap_or(folder) } else { &file };
         // A zip need not list its folders, and each takes room on the disk.
-        folders += file.ancestors().skip(1).take_while(|folder| !folder.exists()).count();
+        folders += own_folder.ancestors().take_while(|folder| !folder.exists()).count();
         if folders > ENTRIES_MAX {
             return Err(Error::TooLarge(format!("it has more than {ENTRIES_MAX} folders")));
         }
-        let mut reader = reader_of(zip.as_ref(), name, content)?.take(needed_bytes(name));
-        let created = fs::create_dir_all(file.parent().unwrap_or(folder)).and_then(|()| File::create_new(&file));
-        if let Err(error) = created.and_then(|mut created| io::copy(&mut reader, &mut created)) {
+        let mut written = fs::create_dir_all(own_folder);
+        if let Some(content) = content {
+            let mut reader = reader_of(zip.as_ref(), name, content)?.take(needed_bytes(name));
+            written = written.and_then(|()| io::copy(&mut reader, &mut File::create_new(&file)?).map(drop));
+        }
+        if let Err(error) = written {
             if error.kind() == io::ErrorKind::StorageFull {
                 return Err(Error::Io(error));
             }

@@ -248,6 +248,8 @@ fn a_download_is_unpacked_only_into_its_folder() {
     for (path, text) in [(". Ann/a.py", "1"), (". Ann/a.PY", "2"), ("bob/a.py", "34")] {
         assert_eq!(std::fs::read_to_string(folder.path().join("files").join(path)).unwrap(), text);
     }
+    assert!(unpack(&[("./", ""), ("week2/cem/", "")]).unwrap().path().join("files/week2/cem").is_dir());
+    assert!(unpack(&[("../cem/", "")]).unwrap_err().contains("leaves its folder"));
     assert!(unpack(&[("a.py", "123"), ("b.py", "45")]).unwrap_err().contains("more than"));
     assert_eq!(std::fs::read(unpack(&[("a.py", "12345")]).unwrap().path().join("files/a.py")).unwrap(), b"123");
     let nested = Vec::from_iter((0..1_001).map(|number| format!("{number}/{}a.py", "a/".repeat(19))));

@@ -21,6 +21,7 @@ mod polygon;
 #[path = "../../../../../fuzz/src/package.rs"]
 #[expect(dead_code, reason = "only the fuzzer and the corpus test call `package`")]
 mod properties;
+mod tar_files;
 
 use std::io::Read;
 
