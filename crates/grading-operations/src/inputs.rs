@@ -1,16 +1,19 @@
 //! Reads the hand-ins and the gradebook that the options name. Any error comes before the first submission.
 
 use std::fmt::Display;
+use std::path::Path;
 
+use judge_relay_grading::download::plain_zip::Folder;
 use judge_relay_grading::download::platforms::{Layout, MOODLE, Platform};
 use judge_relay_grading::download::{Download, DownloadError};
 use judge_relay_grading::gradebook::Gradebook;
-use judge_relay_grading::hand_ins::files::Found;
+use judge_relay_grading::hand_ins::files::{Found, plain_files};
 use judge_relay_grading::hand_ins::namesakes::have_real_names;
 use judge_relay_grading::hand_ins::selection::{Selection, SelectionError, Selector, layout_of, paths_of, platform_of};
+use judge_relay_grading::hand_ins::skip::Skip;
 use judge_relay_judging::problem::scoring::{self, Points};
 use judge_relay_operations::common::retry::again;
-use judge_relay_operations::{OperationError, Outcome, Session};
+use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
 use judge_relay_package::Input;
 use judge_relay_store::problems::Version;
 
@@ -40,7 +43,7 @@ impl Inputs {
         }
         let layout = read_layout(run, &download, is_uploaded).await?;
         if run.options.origin == Origin::AnyPlatform && layout.is_none() && pattern.is_none() {
-            download.enter_collection();
+            enter_class(run, &mut download)?;
         }
         let gradebook = gradebook::read(run, layout).await?;
         let mut large_zips = LargeZips::default();
@@ -65,6 +68,31 @@ impl Inputs {
         }
         Ok(Inputs { download, layout, found, gradebook })
     }
+}
+
+/// Continues within the folder of a plain zip that has the students.
+fn enter_class(run: &Run<'_>, download: &mut Download) -> Outcome<()> {
+    download.return_to_top();
+    let mut skipped = Vec::new();
+    let files = plain_files(download.folder(), &mut skipped);
+    let is_source = |file: &Path| run.extensions.language_of(file).is_some();
+    let takes_all = run.options.template.language.is_some() && !files.iter().any(|file| is_source(file));
+    let mut top = Folder::default();
+    for file in &files {
+        top.add_file(file.strip_prefix(download.folder()).unwrap_or(file), takes_all || is_source(file));
+    }
+    for (path, why) in &skipped {
+        let folder = if matches!(why, Skip::EmptyFolder) { path } else { path.parent().unwrap_or(path) };
+        top.add_folder(folder.strip_prefix(download.folder()).unwrap_or(folder));
+    }
+    let class = top
+        .class(run.options.answers.outer_folder)
+        .map_err(|question| vec![InvalidField::new("$.outer_folder", question.to_string())])?;
+    if let Some(note) = top.note_about_rest(&class) {
+        run.report(Progress::Note(note));
+    }
+    download.enter(&class);
+    Ok(())
 }
 
 async fn read_layout(run: &Run<'_>, download: &Download, is_uploaded: bool) -> Outcome<Option<&'static Layout>> {

@@ -16,6 +16,10 @@ pub fn zip_of(files: &[(impl AsRef<str>, impl AsRef<[u8]>)]) -> Vec<u8> {
     let mut bytes = Vec::new();
     let mut zip = rawzip::ZipArchiveWriter::new(&mut bytes);
     for (name, content) in files {
+        if name.as_ref().ends_with('/') {
+            zip.new_dir(name.as_ref()).create().unwrap();
+            continue;
+        }
         let (mut entry, config) = zip.new_file(name.as_ref()).start().unwrap();
         let mut writer = config.wrap(&mut entry);
         writer.write_all(content.as_ref()).unwrap();

@@ -3,12 +3,13 @@
 pub mod file_types;
 pub mod outer_folders;
 pub mod paths;
+pub mod plain_zip;
 pub mod platforms;
 pub mod temporary_folder;
 pub mod zips;
 
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{io, mem};
 
 use judge_relay_judging::encoding::Encoding;
 use judge_relay_package::Input;
@@ -32,6 +33,8 @@ pub struct Download {
     /// The encoding of the files and the names in zips that aren't UTF-8.
     pub encoding: Option<Encoding>,
     folder: PathBuf,
+    /// The number of outer folders at the end of `given` and `folder`.
+    depth: usize,
     unpacked: Option<TemporaryFolder>,
 }
 
@@ -41,7 +44,7 @@ impl Download {
         let given = match &input {
             Input::Local(path) if path.is_dir() => {
                 let folder = path.clone();
-                return Ok(Download { given: path.clone(), encoding, folder, unpacked: None });
+                return Ok(Download { given: path.clone(), encoding, folder, depth: 0, unpacked: None });
             }
             Input::Local(path) => path.clone(),
             Input::Uploaded(_) => PathBuf::from("hand-ins.zip"),
@@ -54,7 +57,7 @@ impl Download {
                 _ => DownloadError::BadZip { zip: given.clone(), error },
             },
         )?;
-        Ok(Download { given, encoding, folder: unpacked.path().to_owned(), unpacked: Some(unpacked) })
+        Ok(Download { given, encoding, folder: unpacked.path().to_owned(), depth: 0, unpacked: Some(unpacked) })
     }
 
     /// Continues within the folders that are around a platform's files.
@@ -62,14 +65,18 @@ impl Download {
         self.enter(&outer_folders::around_download(&self.folder));
     }
 
-    /// Continues within the folder that a teacher has zipped, if the students' files aren't at the top.
-    pub fn enter_collection(&mut self) {
-        self.enter(&outer_folders::around_collection(&self.folder));
-    }
-
-    fn enter(&mut self, outer: &Path) {
+    /// Continues within a folder below the current one.
+    pub fn enter(&mut self, outer: &Path) {
         self.folder.extend(outer);
         self.given.extend(outer);
+        self.depth += outer.iter().count();
+    }
+
+    pub fn return_to_top(&mut self) {
+        for _ in 0..mem::take(&mut self.depth) {
+            self.folder.pop();
+            self.given.pop();
+        }
     }
 
     /// A teacher's working folder may have their own files next to the hand-ins. A zip is packed for the grading.

@@ -40,19 +40,12 @@ pub(super) fn around_download(top: &Path) -> PathBuf {
     innermost_with_students.or_else(|| levels.iter().find(may_have_hand_ins)).cloned().unwrap_or_default()
 }
 
-/// The same for a teacher's own collection. A folder with a main file is one student's project, and not the class.
-pub(super) fn around_collection(top: &Path) -> PathBuf {
-    let levels = successors(Some(PathBuf::new()), |outer| Some(outer.join(only_folder(&top.join(outer))?)));
-    let is_main = |name: &PathBuf| name.file_stem().is_some_and(|stem| stem.eq_ignore_ascii_case("main"));
-    let is_class = |names: Vec<PathBuf>| names.len() > 1 && !names.iter().any(is_main);
-    levels.last().filter(|outer| is_class(names_in(&top.join(outer)))).unwrap_or_default()
-}
-
 /// The name of the folder's only entry, if that is a folder, and is not clearly a hand-in.
 fn only_folder(folder: &Path) -> Option<PathBuf> {
     let mut names = names_in(folder);
-    // The gradebook may lie beside it.
+    // The gradebook or an empty folder may lie beside it.
     names.retain(|name| name.extension().is_none_or(|extension| !extension.eq_ignore_ascii_case("csv")));
+    names.retain(|name| !fs::read_dir(folder.join(name)).is_ok_and(|mut entries| entries.next().is_none()));
     let [name] = <[PathBuf; 1]>::try_from(names).ok()?;
     let is_hand_in = platforms::recognise(&composed(&name)).is_some_and(|known| !known.layout.is_ambiguous);
     (!is_hand_in && fs::symlink_metadata(folder.join(&name)).ok()?.is_dir()).then_some(name)
@@ -116,16 +109,10 @@ mod tests {
     }
 
     #[test]
-    fn a_zipped_collection_is_not_one_student() {
-        for (files, outer) in [
-            (&["week2/ann.py", "week2/bob/main.py", "__MACOSX/._week2"][..], "week2"),
-            (&["cs1/week2/ann.zip", "cs1/week2/bob.zip"], "cs1/week2"),
-            (&["ann.py", "bob.py"], ""),
-            (&["ann/twice.py"], ""),
-            (&["ann/src/Main.java", "ann/src/Stack.java"], ""),
-        ] {
-            assert_eq!(around_collection(folder_with(files).path()), Path::new(outer), "{files:?}");
-        }
+    fn an_empty_folder_does_not_hide_the_outer_one() {
+        let top = folder_with(&["hw/Ann_51_assignsubmission_file/a.py"]);
+        fs::create_dir(top.path().join("feedback")).unwrap();
+        assert_eq!(around_download(top.path()), Path::new("hw"));
     }
 
     #[test]

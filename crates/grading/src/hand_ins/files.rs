@@ -1,6 +1,7 @@
 //! Finds each user's files in a folder: `ann.py`, or those in `ann/` or `ann.zip`.
 
 use std::collections::BTreeMap;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -55,6 +56,9 @@ pub fn find(download: &Download, is_language_given: bool, extensions: &Extension
             None => found.skipped.push((file, Skip::NameIsNotUnicode)),
         }
     }
+    if !download.may_have_own_files() {
+        add_empty_hand_ins(&mut found, folder, &by_user);
+    }
     for (user, mut files) in by_user {
         found.owners.extend(files.iter().map(|file| (file.clone(), user.clone())));
         let takes_all = takes_all && !files.iter().any(|file| zips::is_zip(file));
@@ -91,6 +95,21 @@ pub fn find(download: &Download, is_language_given: bool, extensions: &Extension
         }
     }
     found
+}
+
+/// A student's folder without any visible file is a hand-in too, so that the teacher learns of it.
+fn add_empty_hand_ins(found: &mut Found, folder: &Path, by_user: &BTreeMap<String, Vec<PathBuf>>) {
+    let mut empty = BTreeMap::new();
+    found.skipped.retain(|(path, why)| {
+        let top = path.strip_prefix(folder).ok().and_then(|path| path.iter().next()).filter(|top| !is_hidden(top));
+        let user = top.and_then(OsStr::to_str).filter(|user| !by_user.contains_key(*user));
+        let Some(user) = user.filter(|_| matches!(why, Skip::EmptyFolder | Skip::Hidden)) else { return true };
+        empty.insert(folder.join(user), user.to_owned());
+        matches!(why, Skip::Hidden)
+    });
+    found.skipped.extend(empty.keys().map(|path| (path.clone(), Skip::WholeHandIn(Box::new(Skip::EmptyFolder)))));
+    found.hand_ins.extend(empty.values().map(|user| (user.clone(), Vec::new())));
+    found.owners.extend(empty);
 }
 
 /// The files of a zip, if one of them is a program.

@@ -60,6 +60,7 @@ async fn downloads_are_graded() {
             &hand_ins::files_that_use_each_other_are_one_program,
             &hand_ins::a_draft_earns_nothing,
             &hand_ins::a_zip_is_read_like_a_folder,
+            &hand_ins::a_plain_zip_is_not_guessed_at,
             &hand_ins::a_report_beside_a_zip_is_no_program,
             &hand_ins::an_accepted_file_keeps_its_key,
             &hand_ins::an_accepted_project_keeps_its_key,

@@ -189,7 +189,7 @@ async fn a_plain_zip_is_graded_with_its_tar_files() {
         ("week2/gus.zip", b"cut short"),
         ("week2/Thumbs.db", b""),
     ]);
-    let event = last_event(&site, ROUTE, &[("hand_ins", &download)]).await;
+    let event = last_event(&site, &format!("{ROUTE}&outer_folder=class"), &[("hand_ins", &download)]).await;
     let needs = Vec::from_iter(rows_of(&event).into_iter().map(|(student, needs_teacher, _)| (student, needs_teacher)));
     assert_eq!(needs[..4], [("ann", false), ("bob", false), ("cy", false), ("dee", false)], "{event}");
     assert_eq!(needs[4..], [("eve", true), ("fay", true), ("gus", true)], "{event}");

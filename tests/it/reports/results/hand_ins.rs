@@ -174,6 +174,38 @@ pub(super) async fn a_zip_is_read_like_a_folder(site: &TestApp<Processes>) {
     }
 }
 
+pub(super) async fn a_plain_zip_is_not_guessed_at(site: &TestApp<Processes>) {
+    let assignment = Assignment::new(site);
+    let course = &assignment.course;
+    let grade = |files: &[(&str, &str)], options: &[&str]| {
+        fs::write(assignment.folder.path().join("all.zip"), zip_of(files)).unwrap();
+        let mut command = site.command(&["submissions", "submit", "all.zip", "--problem", "echo", "--course", course]);
+        let output = command.args(options).current_dir(&assignment.folder).output().unwrap();
+        (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+    };
+    let users = format!("select distinct user_id from submissions where course_id = '{course}' order by 1");
+
+    // The last name fits Canvas by chance.
+    let project = [("zed/total.py", MAIN), ("zed/util.py", UTIL), ("zed/lab_1_2_notes.txt", "")];
+    let (code, text) = grade(&project, &[]);
+    assert!(code == Some(1) && text.contains("--outer-folder must be") && text.contains("total, util"), "{text}");
+    assert!(site.database.rows(&users).await.is_empty());
+    let (code, text) = grade(&project, &["--outer-folder", "student"]);
+    assert!(code == Some(0) && text.contains("zed: accepted"), "{text}");
+
+    let class = [("week2/ann/main.py", RIGHT), ("week2/bob/main.py", RIGHT), ("notes.txt", "")];
+    let (code, text) = grade(&class, &[]);
+    assert!(code == Some(0) && text.contains("outside the class's folder: notes.txt"), "{text}");
+    assert_eq!(site.database.rows(&users).await, ["ann", "bob", "zed"]);
+
+    let empty = [("week2/ann/saves/", ""), ("week2/cem/", ""), ("week2/dee/src/.DS_Store", "")];
+    let (code, text) = grade(&[class, empty].concat(), &[]);
+    assert_eq!(code, Some(1), "{text}");
+    for (student, is_empty) in [("ann", false), ("cem", true), ("dee", true)] {
+        assert_eq!(text.contains(&format!("all.zip/week2/{student}: the folder is empty")), is_empty, "{text}");
+    }
+}
+
 pub(super) async fn a_report_beside_a_zip_is_no_program(site: &TestApp<Processes>) {
     let assignment = Assignment::new(site);
     assignment.write("ann/hw.zip", zip_of(&[("echo.py", "import setup\nsetup.echo()"), ("setup.py", UTIL)]));
