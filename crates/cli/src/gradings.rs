@@ -1,27 +1,33 @@
 //! `gradings`: the stored gradings, which `submissions submit` makes.
 
+use std::cell::Cell;
 use std::path::PathBuf;
 use std::process::ExitCode;
+use std::time::Instant;
 
 use chrono::SecondsFormat;
-use clap::{ArgAction, Args, Subcommand};
-use judge_relay_grading::grades::assignment::Policy;
+use clap::{Args, Subcommand};
+use judge_relay_base::visible;
 use judge_relay_grading::grades::table::Need;
 use judge_relay_grading::output_file::are_separate;
 use judge_relay_grading_operations::stored::{
     self, FeedbackFor, Filling, GradingKey, GradingSummary, ReadOptions, StoredGrading,
 };
-use judge_relay_grading_operations::{Limits, table_as_csv};
+use judge_relay_grading_operations::{Limits, Progress, table_as_csv};
 use judge_relay_judging::encoding::Encoding;
 use judge_relay_operations::common::fields::parse_id;
 use judge_relay_operations::common::shell;
 use judge_relay_operations::{OperationError, Outcome, Session};
 use serde_json::json;
 
+use super::confirmation::Confirmation;
 use super::operation::{self, CommandOutput, Operation, refused, table};
 use super::submit_folder::files::Files;
-use super::submit_folder::read_gradebook;
+use super::submit_folder::policy::PolicyOptions;
 use super::submit_folder::report::{problem_line, table_text, visible_lines, warning_json, warning_text};
+use super::submit_folder::{print, read_gradebook};
+
+const HOW_TO_REJUDGE: &str = "Some verdicts are from older versions of the problem. To update them, add --rejudge.";
 
 /// What to do.
 #[derive(Args)]
@@ -49,10 +55,10 @@ enum Verb {
     /// The grades and the feedback come from each submission's current verdict. The exit code is 1 if a hand-in doesn't
     /// have a grade.
     Show(Show),
-    /// Delete a grading.
+    /// Delete a grading, or remove a student from it.
     ///
-    /// Its submissions stay, and those that it replaced count in the results again.
-    Delete(Which),
+    /// A deleted grading's submissions stay, and those that it replaced count in the results again.
+    Delete(Delete),
 }
 
 #[derive(Args)]
@@ -66,6 +72,17 @@ struct Which {
     /// The contest that the grading was made for.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     contest: Option<String>,
+}
+
+#[derive(Args)]
+struct Delete {
+    #[command(flatten)]
+    which: Which,
+    /// Only remove this student, and exclude the submissions that gradings made for them.
+    #[arg(long, value_name = "ID")]
+    user: Option<String>,
+    #[command(flatten)]
+    confirmation: Confirmation,
 }
 
 #[derive(Args)]
@@ -86,19 +103,17 @@ struct Show {
     /// the problem.
     #[arg(long, value_name = "NAME", requires = "gradebook")]
     column: Option<String>,
-    /// Scale the problem's points to the assignment's maximum in --gradebook.
-    #[arg(long, requires = "gradebook")]
-    scale: bool,
-    /// Keep the grades in --gradebook that you've entered or changed by hand. Set this to false to overwrite them.
-    #[arg(long, value_name = "BOOL", requires = "gradebook", action = ArgAction::Set, default_value_t = true)]
-    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    keep_grades: bool,
+    #[command(flatten)]
+    policy: PolicyOptions,
     /// The encoding of --gradebook if it isn't valid UTF-8, such as gbk or windows-1252.
     #[arg(long, requires = "gradebook")]
     encoding: Option<Encoding>,
     /// Confirm that the problem is right although it isn't proven. This releases the withheld grades.
     #[arg(long)]
     write_zeros: bool,
+    /// First rejudge the problem's outdated submissions in the course or contest, and wait for their new verdicts.
+    #[arg(long)]
+    rejudge: bool,
     /// Write a text file for each hand-in to this folder, or to a zip if the name ends in .zip.
     #[arg(long, value_name = "FOLDER_OR_ZIP")]
     feedback: Option<PathBuf>,
@@ -111,7 +126,7 @@ pub(super) fn gradings(arguments: &Arguments) -> ExitCode {
         let output = match &arguments.verb {
             Verb::List { problem, course } => list(session, problem.as_deref(), course.as_deref()).await,
             Verb::Show(arguments) => show(session, arguments).await,
-            Verb::Delete(which) => delete(session, which).await,
+            Verb::Delete(arguments) => delete(session, arguments).await,
         };
         output.map_err(|error| error.if_missing(missing))
     })
@@ -139,9 +154,36 @@ async fn list(session: Session<'_>, problem: Option<&str>, course: Option<&str>)
     Ok(CommandOutput::of(&gradings, table(&["problem", "course", "contest", "hand-ins", "graded"], &rows), true))
 }
 
-async fn delete(session: Session<'_>, which: &Which) -> Outcome<CommandOutput> {
-    stored::delete(session, &which.key()).await?;
-    Ok(CommandOutput { json: json!({ "deleted": true }), text: "The grading is deleted.".to_owned(), is_done: true })
+async fn delete(session: Session<'_>, Delete { which, user, confirmation }: &Delete) -> Outcome<CommandOutput> {
+    let key = &which.key();
+    let users = stored::users(session, key).await?;
+    if let Some(user) = user.as_ref().filter(|user| !users.is_empty() && !users.contains(user)) {
+        return Ok(refused(format!(
+            "this grading has no user {user:?}; `gradings show --json` lists each stored_user_id"
+        )));
+    }
+    if !confirmation.is_given() {
+        let text = match user {
+            _ if users.is_empty() => return Err(OperationError::NotFound("stored grading")),
+            Some(user) => format!(
+                "{} would be removed from the grading and its results. The submissions that gradings made for this \
+                 user would be excluded, and stay excluded if you grade the same files again.",
+                visible::line(user)
+            ),
+            None => format!(
+                "The grading would be deleted, along with your decisions and the record of which grades are ours. The \
+                 submissions that it replaced would count again.\nHand-ins: {}",
+                users.len()
+            ),
+        };
+        let json = json!({ "dry_run": true, "hand_ins": if user.is_some() { 1 } else { users.len() } });
+        return Ok(confirmation.ask(CommandOutput { json, text, is_done: true }));
+    }
+    let text = match user {
+        Some(user) => stored::remove_student(session, key, user).await.map(|()| "The student is removed."),
+        None => stored::delete(session, key).await.map(|()| "The grading is deleted."),
+    };
+    Ok(CommandOutput { json: json!({ "deleted": true }), text: text?.to_owned(), is_done: true })
 }
 
 async fn show(session: Session<'_>, arguments: &Show) -> Outcome<CommandOutput> {
@@ -154,7 +196,7 @@ async fn show(session: Session<'_>, arguments: &Show) -> Outcome<CommandOutput> 
         file,
         encoding: arguments.encoding,
         column: arguments.column.clone(),
-        policy: Policy { scales: arguments.scale, keeps_grades: arguments.keep_grades },
+        policy: arguments.policy.policy(),
     });
     let options = ReadOptions {
         filling,
@@ -166,7 +208,14 @@ async fn show(session: Session<'_>, arguments: &Show) -> Outcome<CommandOutput> 
         confirms: arguments.write_zeros,
         limits: Limits::COMMAND,
     };
-    let grading = stored::read(session, &arguments.which.key(), &options).await?;
+    let key = &arguments.which.key();
+    if arguments.rejudge {
+        let next_line_at = Cell::new(Instant::now());
+        let observer = &|progress: Progress<'_>| print(progress, &next_line_at);
+        stored::rejudge(session, key, observer).await?;
+        stored::await_verdicts(session, key, observer).await?;
+    }
+    let grading = stored::read(session, key, &options).await?;
     match user {
         Some(user) => feedback_of(&grading, user),
         None => grades_of(grading, arguments),
@@ -195,12 +244,14 @@ fn grades_of(mut grading: StoredGrading, arguments: &Show) -> Outcome<CommandOut
     let statistics = visible_lines(&[vec![problem_line(&grading.problem)], grading.statistics.lines()].concat());
     let without_grade = grading.hand_ins.iter().filter(|row| row.need == Need::Grade).count();
     let paragraphs = grading.warnings.iter().map(warning_text).chain([statistics, table_text(&grading.hand_ins)]);
-    let text = Vec::from_iter(paragraphs).join("\n\n");
+    let how_to_rejudge = grading.is_outdated.then(|| HOW_TO_REJUDGE.to_owned());
+    let text = Vec::from_iter(paragraphs.chain(how_to_rejudge)).join("\n\n");
     let files = Files {
         platform: grading.platform,
         gradebook: grading.gradebook.as_ref().zip(arguments.grades.as_deref()),
         feedback: arguments.feedback.as_deref().map(|target| (&grading.feedback, target)),
         without_grade,
+        questions: &grading.questions,
     };
     Ok(files.write(CommandOutput { json, text, is_done: without_grade == 0 }))
 }

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use clap::Args;
 use clap::error::ErrorKind;
-use clap::{ArgAction, Args};
 use judge_relay_base::visible;
 use judge_relay_grading::download::file_types::{Extensions, has_zip_extension, is_archive};
 use judge_relay_grading::download::outer_folders::OuterFolder;
@@ -28,6 +28,7 @@ use uuid::Uuid;
 
 use super::operation::{CommandOutput, again, operate_again, refused};
 use super::refusal::describe;
+use super::submit_folder::policy::PolicyOptions;
 use super::{details, source_file, waiting};
 
 #[derive(Args)]
@@ -67,13 +68,20 @@ pub(super) struct Arguments {
     /// the problem.
     #[arg(long, value_name = "NAME", requires = "gradebook")]
     pub(super) column: Option<String>,
-    /// Scale the problem's points to the assignment's maximum in --gradebook.
-    #[arg(long, requires = "gradebook")]
-    pub(super) scale: bool,
-    /// Keep the grades in --gradebook that you've entered or changed by hand. Set this to false to overwrite them.
-    #[arg(long, value_name = "BOOL", requires = "gradebook", action = ArgAction::Set, default_value_t = true)]
+    #[command(flatten)]
+    pub(super) policy: PolicyOptions,
+    /// Whether a name that's stored with another Moodle participant number is the same student, as in a resit.
+    #[arg(long, value_name = "BOOL", requires = "problem", conflicts_with = "user")]
     #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    pub(super) keep_grades: bool,
+    pub(super) same_students: Option<bool>,
+    /// When submitting a folder, whether a hand-in that a later one has replaced takes its place again.
+    #[arg(long, value_name = "BOOL", requires = "problem", conflicts_with = "user")]
+    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    pub(super) replace_hand_ins: Option<bool>,
+    /// When submitting a folder, confirm that the notebooks and archives that weren't read aren't the students'
+    /// programs.
+    #[arg(long, requires = "problem", conflicts_with = "user")]
+    pub(super) ignore_unread_files: bool,
     /// When submitting a folder, confirm that the problem is right although it isn't proven. This releases the withheld
     /// grades.
     #[arg(long, requires = "problem", conflicts_with = "user")]

@@ -109,7 +109,10 @@ impl Writer<'_> {
         mut verdicts: BTreeMap<String, String>,
     ) -> Feedback {
         let mut outcomes: BTreeMap<&String, &HandInOutcome<'_>> = BTreeMap::new();
-        for outcome in self.outcomes.iter().filter(|outcome| outcome.gets_feedback()) {
+        // A group's feedback states the group's grade, if any member gets it.
+        let mut all = Vec::from_iter(self.outcomes.iter().filter(|outcome| outcome.gets_feedback()));
+        all.sort_by_key(|outcome| outcome.grade.is_ok());
+        for outcome in all {
             outcomes.extend(outcome.hand_in.users.iter().map(|user| (user, outcome)));
         }
         let without_grade = outcomes.values().filter(|one| one.lacks_grade()).count();

@@ -4,6 +4,8 @@
 //! A grading doesn't store its progress. Its idempotency keys follow from the files, so the same files continue it,
 //! whichever front end began it. Only its result is [stored].
 
+mod admission;
+mod digests;
 mod display_names;
 mod doubted_cases;
 mod earlier;
@@ -41,6 +43,7 @@ use judge_relay_store::audit::{self, Action, DONE};
 use judge_relay_store::reports::scales;
 use serde_json::json;
 
+use self::admission::Admission;
 pub use self::doubted_cases::DoubtedCase;
 pub use self::feedback::Feedback;
 use self::inputs::Inputs;
@@ -64,8 +67,9 @@ pub async fn grade(
     observer: Observer<'_>,
 ) -> Outcome<Option<Report>> {
     let run = &Run::begin(session, options, observer).await?;
-    let Inputs { download, layout, mut found, gradebook } = Inputs::read(run, hand_ins).await?;
-    gradebook::check(run, gradebook.as_ref(), &download, &found)?;
+    let Inputs { download, layout, mut found, mut gradebook } = Inputs::read(run, hand_ins).await?;
+    gradebook::match_rows(run, gradebook.as_mut(), &download, &found)?;
+    let mut admission = Admission::decide(run, &download, layout, &mut found).await?;
     let namesakes = namesakes::find(run, &download, &found.programs).await?;
     again(async || record(run, found.hand_ins.len()).await).await?;
     if layout.is_some_and(|layout| layout.platform == Platform::Canvas) {
@@ -78,9 +82,11 @@ pub async fn grade(
         verifier.begin(&version).await?;
     }
     if options.rejudges {
-        rejudging::start(run).await?;
+        rejudging::start(session, &run.key, observer).await?;
     }
-    let snapshot = Snapshot::take(run, &download, found, verifier).await?;
+    let mut snapshot = Snapshot::take(run, &download, found, verifier).await?;
+    admission.revise(&mut snapshot.judged, options.answers);
+    snapshot.context.former_ids.retain(|(user, name)| !admission.are_told_apart(user, name));
     let judged = &snapshot.judged;
     for line in skip::lines(&judged.skipped) {
         run.report(Progress::Note(download.shown(&line)));
@@ -92,10 +98,10 @@ pub async fn grade(
         run.ask_to_check(&namesake.user, &namesake.describe());
     }
     namesakes::warn_of_former_ids(run, &snapshot.context.former_ids);
-    if judged.graded.is_empty() {
+    if judged.graded.is_empty() && admission.held.is_empty() {
         return Ok(None);
     }
-    let report = Report::of(run, download, layout, gradebook, snapshot, namesakes).await?;
+    let report = Report::of(run, download, layout, gradebook, snapshot, &admission, namesakes).await?;
     let doubted_cases = doubted_cases::read(session, &report.problem, &report.warnings, observer).await;
     Ok(Some(Report { doubted_cases, ..report }))
 }

@@ -37,6 +37,11 @@ pub struct Options {
 #[derive(Clone, Copy, Default)]
 pub struct Answers {
     pub outer_folder: Option<OuterFolder>,
+    /// Whether a name that's stored with another participant number belongs to the same student.
+    pub same_students: Option<bool>,
+    /// Whether a hand-in that a later one has replaced takes its place again.
+    pub replaces_hand_ins: Option<bool>,
+    pub ignores_unread_files: bool,
 }
 
 /// Who has named the files of the hand-ins.

@@ -11,6 +11,7 @@ use judge_relay_grading::grades::evidence::Unchecked;
 use judge_relay_grading::grades::hand_in;
 use judge_relay_grading::grades::outcome::Outcome as HandInOutcome;
 use judge_relay_grading::grades::proof::Batch;
+use judge_relay_grading::grades::question::GradingQuestion;
 use judge_relay_grading::grades::statistics::Statistics;
 use judge_relay_grading::grades::table::{Need, Row, Table};
 use judge_relay_grading::grades::warning::Warning;
@@ -25,6 +26,8 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use super::admission::Admission;
+use super::digests::{self, Source};
 use super::doubted_cases::DoubtedCase;
 use super::feedback::{self, Feedback, Writer};
 use super::inputs::points_of;
@@ -54,10 +57,11 @@ pub struct Report {
     pub namesakes: Vec<Namesake>,
     /// The problem's results, in which other submissions count too.
     pub results: ResultTable,
-    /// The submissions that count there, but not for these grades.
+    /// The submissions that count there, but are no hand-ins of the stored grading.
     pub other_submissions: Vec<CountedSubmission>,
     /// By the students' names. Empty for the command's folder without a platform.
     pub hand_ins: Vec<Row>,
+    pub questions: Vec<GradingQuestion>,
     pub faults: Vec<Fault>,
     pub gradebook: Option<FilledGradebook>,
     /// Empty unless the options ask for it.
@@ -110,8 +114,9 @@ impl Report {
         run: &Run<'_>,
         download: Download,
         layout: Option<&'static Layout>,
-        gradebook: Option<Gradebook>,
+        mut gradebook: Option<Gradebook>,
         snapshot: Snapshot,
+        admission: &Admission,
         namesakes: Vec<Namesake>,
     ) -> Outcome<Report> {
         let Snapshot { mut judged, context: Context { version, mut evidence, .. } } = snapshot;
@@ -125,12 +130,25 @@ impl Report {
         warnings.extend(proof::withhold(slice::from_mut(&mut batch), &evidence));
         let graded = &batch.graded;
         let Judged { skipped, doubts, owners, .. } = &judged;
-        let mut hand_ins = hand_in::Run { download: &download, layout, owners, graded, skipped, doubts }.hand_ins();
-        keeping::add_own_grades(run, &mut hand_ins).await?;
+        let held = &admission.held;
+        let mut hand_ins =
+            hand_in::Run { download: &download, layout, owners, graded, skipped, doubts, held }.hand_ins();
+        hand_ins.iter_mut().for_each(|hand_in| admission.complete(hand_in, run.options.answers));
+        if let Some((gradebook, file)) = gradebook.as_mut().zip(run.options.gradebook.as_ref()) {
+            gradebook.assignment.inputs = digests::of_inputs(Source::Download, &file.content, &hand_ins);
+        }
         let assignment = gradebook.as_ref().map(|gradebook| &gradebook.assignment);
-        let outcomes = &Vec::from_iter(hand_ins.into_iter().map(|one| HandInOutcome::decide(one, assignment)));
+        let outcomes = &HandInOutcome::all_of(&hand_ins, assignment, run.scaling);
         let covers = &feedback::covers(run.session, &download, graded, doubts).await?;
-        keeping::store(run, layout, outcomes, &batch, covers, version_id).await?;
+        let memories = keeping::memories(outcomes, assignment);
+        keeping::store(run, layout, &hand_ins, &memories, &batch, covers, version_id).await?;
+        keeping::remember(
+            run.session,
+            &run.key,
+            assignment,
+            memories.iter().filter(|(user, _)| held.contains_key(**user)),
+        )
+        .await?;
         review::run(run.session, &run.key).await?;
         let results = results::whole(run.session, &run.filter).await?;
 
@@ -153,10 +171,11 @@ impl Report {
             unchecked: evidence.unchecked(graded),
             statistics: Statistics::of(&grades, problem_points, graded, &evidence.case_names),
             hand_ins: outcomes.iter().filter(|_| run.options.origin != Origin::Teacher).map(Row::of).collect(),
+            questions: GradingQuestion::all_of(outcomes),
             faults: faults(&download, layout, graded, &judged, outcomes),
             gradebook: gradebook.as_ref().map(|gradebook| FilledGradebook::of(gradebook, outcomes)),
             feedback,
-            other_submissions: other_submissions(run, graded).await?,
+            other_submissions: other_submissions(run, graded, admission).await?,
             graded: batch.graded,
             skipped: judged.skipped,
             doubts: judged.doubts,
@@ -174,7 +193,7 @@ impl Report {
 
     /// Whether each hand-in has a grade that can be relied on.
     pub fn is_complete(&self) -> bool {
-        self.faults.is_empty() && self.without_grade() == 0
+        self.faults.is_empty() && self.questions.is_empty() && self.without_grade() == 0
     }
 
     pub fn without_grade(&self) -> usize {
@@ -199,10 +218,10 @@ pub fn table_as_csv(hand_ins: &[Row]) -> String {
     csv
 }
 
-async fn other_submissions(run: &Run<'_>, graded: &[Graded]) -> Outcome<Vec<CountedSubmission>> {
+async fn other_submissions(run: &Run<'_>, graded: &[Graded], admission: &Admission) -> Outcome<Vec<CountedSubmission>> {
     let Session { pool, tenant, .. } = run.session;
     let mut counted = again(async || counted_submissions(pool, tenant, &run.filter, usize::MAX).await).await?;
-    let own = BTreeSet::from_iter(graded.iter().map(|one| one.id));
+    let own = BTreeSet::from_iter(graded.iter().map(|one| one.id).chain(admission.stored_submissions()));
     counted.retain(|one| !own.contains(&one.id));
     Ok(counted)
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use chrono::{DateTime, Utc};
 use judge_relay_grading::download::file_types::Extensions;
+use judge_relay_grading::grades::scaling::Scaling;
 use judge_relay_operations::common::retry::again;
 use judge_relay_operations::delivery::submissions::from_file::{self, Template};
 use judge_relay_operations::reports::results::ResultFilter;
@@ -14,6 +15,7 @@ use judge_relay_store::upkeep::erasure::recent::{self, Erasures};
 
 use super::limits::PlanningTime;
 use super::options::{Observer, Options, Progress};
+use super::store::gradings;
 use super::stored::GradingKey;
 
 pub(super) struct Run<'a> {
@@ -22,6 +24,8 @@ pub(super) struct Run<'a> {
     /// Selects the problem's results in the contest or course.
     pub filter: ResultFilter,
     pub key: GradingKey,
+    /// What the stored grading remembers.
+    pub scaling: Option<Scaling>,
     pub extensions: Extensions,
     pub time: PlanningTime,
     /// By the database's clock.
@@ -32,11 +36,13 @@ pub(super) struct Run<'a> {
 impl<'a> Run<'a> {
     pub async fn begin(session: Session<'a>, options: &'a Options, observer: Observer<'a>) -> Outcome<Run<'a>> {
         let Template { problem, course, contest, .. } = &options.template;
+        let key = GradingKey { problem_id: problem.clone(), course_id: course.clone(), contest_id: contest.clone() };
         Ok(Run {
             session,
             options,
             filter: options.template.result_filter(),
-            key: GradingKey { problem_id: problem.clone(), course_id: course.clone(), contest_id: contest.clone() },
+            scaling: again(async || gradings::scaling(session.pool, session.tenant, &key).await).await?,
+            key,
             extensions: again(async || from_file::extensions(session.pool).await).await?,
             time: PlanningTime(options.limits.planning_time.into()),
             began_at: again(async || clock::now(session.pool).await).await?,

@@ -74,17 +74,18 @@ impl Case {
 fn check_agreement(cases: &[Case], maximum: f64, problem_points: Option<Points>, policy: Policy) {
     let lines = String::from_iter(cases.iter().zip(1..).map(|(case, number)| case.line(number, maximum)));
     let layout = platforms::of_download(["Ann_1_assignsubmission_file/a.py"].into_iter()).unwrap();
-    let options = Options { layout, column: ColumnChoice { name: None, problem: "" }, problem_points, policy };
+    let options =
+        Options { layout, column: ColumnChoice { name: None, problem: "" }, problem_points, policy, scaling: None };
     let gradebook = Gradebook::of(Sheet::read(format!("{HEADER}{lines}").as_bytes()).unwrap(), options).unwrap();
     let hand_ins = cases.iter().zip(1..).map(|(case, number)| case.hand_in(number, problem_points));
-    let outcomes = Vec::from_iter(hand_ins.map(|one| Outcome::decide(one, Some(&gradebook.assignment))));
+    let outcomes = Outcome::all_of(&Vec::from_iter(hand_ins), Some(&gradebook.assignment), None);
 
     let csv = gradebook.fill(&outcomes);
     assert!(!csv.contains("\\\""), "{csv}");
     let sheet = Sheet::read(csv.as_bytes()).unwrap();
     let rows = Vec::from_iter(outcomes.iter().map(Row::of));
     let table = Table::of(&rows);
-    assert_eq!(gradebook.summary(&outcomes).filled, rows.iter().filter(|row| row.grade.is_some()).count());
+    assert_eq!(gradebook.summary(&outcomes).filled, rows.iter().filter(|row| row.grade.is_some() && !row.kept).count());
     for (at, case) in cases.iter().enumerate() {
         let cells = &sheet.rows[at].cells;
         assert!(!cells[ONLINE_TEXT].trim_start().starts_with(['=', '+', '@']));
@@ -96,6 +97,7 @@ fn check_agreement(cases: &[Case], maximum: f64, problem_points: Option<Points>,
             continue;
         };
         assert!(cells[GRADE].split('.').nth(1).is_none_or(|decimals| decimals.len() <= 2), "{}", cells[GRADE]);
+        assert_eq!(rows[at].kept, feedback.ends_with("entered by your teacher"), "{feedback}");
         let has_grade = |cell: &str| cell.parse().is_ok_and(|own: f64| (own - grade).abs() <= 0.005);
         assert!(has_grade(&cells[GRADE]) && feedback.starts_with(&format!("points: {printed} of ")), "{feedback}");
         assert_eq!(rows[at].replaces.is_some(), !case.cell.is_empty() && !has_grade(case.cell));
@@ -115,6 +117,6 @@ proptest! {
         scales in any::<bool>(),
         keeps_grades in any::<bool>(),
     ) {
-        check_agreement(&cases, maximum, problem_points, Policy { scales, keeps_grades });
+        check_agreement(&cases, maximum, problem_points, Policy { scales: Some(scales), keeps_grades, ..Policy::default() });
     }
 }

@@ -196,6 +196,9 @@ impl Caller {
         let mut headers = vec![("Cookie", &*cookie), ("X-Judge-Relay-Form", &form), ("Idempotency-Key", &key)];
         let bearer = if path.starts_with("/dashboard") { "" } else { self.token };
         let mut path = path.to_owned();
+        if path.ends_with("/gradings/rejudge") || path.ends_with("/gradings/students") {
+            path += if method == "DELETE" { "?course_id=c&user_id=ann" } else { "?course_id=c" };
+        }
         let body = match body {
             _ if method == "PUT" => crate::harness::problems::zip_of_pairs(&[("1", "1")]),
             _ if path.ends_with("/gradebook") => b"Identifier,Name,Grade,Maximum\nParticipant 1,Ann,,10".to_vec(),
@@ -339,6 +342,13 @@ impl Route {
             );
             rows(database, &zero).await;
         }
+        if self.path.ends_with("/gradings/rejudge") || self.path.ends_with("/gradings/students") {
+            let in_course = format!(
+                "update gradings set course_id = 'c' where problem_id = '{id}';
+                 update hand_ins set course_id = 'c', user_id = 'ann' where submission_id = '{id}'"
+            );
+            rows(database, &in_course).await;
+        }
         if self.path.ends_with("items:cancel") {
             let waiting = format!("update rejudge_items set state = 'waiting', message = null where batch_id = '{id}'");
             rows(database, &waiting).await;
@@ -437,7 +447,7 @@ const VERSIONS: &str = "
         (select xmin from rejudge_batches where id = $1::text::uuid),
         (select xmin from event_replays where id = $1::text::uuid),
         (select xmin from webhook_endpoints where id = $1::text::uuid),
-        (select written_grades from hand_ins where submission_id = $1::text::uuid),
+        (select memory from hand_ins where submission_id = $1::text::uuid),
         array(select xmin from outbox_events where aggregate_id = $1::text::uuid order by event_id),
         array(select xmin from api_tokens where name = $2 order by token_hash),
         (select count(*) from operator_actions where tenant = 'judge' and details -> 'caller_role' is null),

@@ -59,6 +59,8 @@ const ADDRESSES: &[(&str, &str, Role, &str)] = &[
     ("GET", "/v1/admin/problems/{problem_id}/gradings/report", Role::Operator, "gradings show"),
     ("POST", "/v1/admin/problems/{problem_id}/gradings/gradebook", Role::Operator, "gradings show"),
     ("POST", "/v1/admin/problems/{problem_id}/gradings/confirmation", Role::Operator, "gradings show"),
+    ("POST", "/v1/admin/problems/{problem_id}/gradings/rejudge", Role::Operator, "gradings show"),
+    ("DELETE", "/v1/admin/problems/{problem_id}/gradings/students", Role::Operator, "gradings delete"),
     ("DELETE", "/v1/admin/problems/{problem_id}/gradings", Role::Operator, "gradings delete"),
     ("GET", "/v1/admin/verifications/{id}", Role::Operator, "problems verify"),
     ("POST", "/v1/admin/verifications/{id}:stop", Role::Operator, "problems verify"),

@@ -147,7 +147,7 @@ async fn a_class_that_an_earlier_release_graded_exports_the_graded_files() {
     undo_result_rules(&database.client).await;
     database.execute(include_str!("../../../migrations/2027-01-05-215618_earlier_gradings/up.sql")).await;
     redo_result_rules(&database).await;
-    let ours = "select score ->> 'points' from hand_ins, jsonb_array_elements(earlier_scores) score
+    let ours = "select score ->> 'points' from hand_ins, jsonb_array_elements(memory -> 'earlier_scores') score
                 where user_id = 'worse final' and score ->> 'points' is not null order by 1";
     assert_eq!(database.rows(ours).await, ["3", "5"]);
     // Once anything has expired, the records of scores are read too.

@@ -9,6 +9,7 @@ use std::process::ExitCode;
 use chrono::SecondsFormat;
 use clap::Args;
 use judge_relay_base::visible;
+use judge_relay_judging::problem::scoring::rounded;
 use judge_relay_operations::common::fields::parse_id;
 use judge_relay_operations::common::spreadsheet::Dialect;
 use judge_relay_operations::reports::results::{self, ResultCell, ResultFilter, ResultRow, ResultTable};
@@ -143,12 +144,15 @@ fn table_text(results: &ResultTable) -> String {
     head.extend(problems());
     let line = |row: &ResultRow| {
         let mut cells = vec![named(&row.user_id, row.user_name.as_deref()), row.solved.to_string()];
-        cells.extend(has_scores.then(|| row.score.unwrap_or_default().to_string()));
+        cells.extend(has_scores.then(|| rounded(row.score.unwrap_or_default()).to_string()));
         cells.extend(problems().map(|id| row.cells.get(id).map(cell_text).unwrap_or_default()));
         cells
     };
     let lines: Vec<Vec<String>> = results.items.iter().filter(|row| !row.cells.is_empty()).map(line).collect();
     let mut text = format!("{}\n\n{LEGEND}", table(&head, &lines));
+    if results.has_teacher_grades() {
+        text += "\n[9]: the gradebook has this grade instead, which was entered by hand.";
+    }
     if results.has_expired_submissions() {
         text += "\n(?): retention has deleted submissions, so failed attempts are unknown.\n\
                  Users of whom nothing else is left are not listed.";
@@ -158,7 +162,7 @@ fn table_text(results: &ResultTable) -> String {
 
 fn cell_text(cell: &ResultCell) -> String {
     let result = match cell.score {
-        Some(score) => score.to_string(),
+        Some(score) => rounded(score).to_string(),
         None if cell.withheld => "withheld".to_owned(),
         None if cell.solved => "yes".to_owned(),
         None => "no".to_owned(),
@@ -168,5 +172,6 @@ fn cell_text(cell: &ResultCell) -> String {
         Some(attempts) => format!(" ({attempts})"),
         None => " (?)".to_owned(),
     };
-    format!("{result}{attempts}{}", if cell.unjudged { " *" } else { "" })
+    let by_hand = cell.teacher_grade.as_ref().map(|grade| format!(" [{grade}]")).unwrap_or_default();
+    format!("{result}{attempts}{by_hand}{}", if cell.unjudged { " *" } else { "" })
 }

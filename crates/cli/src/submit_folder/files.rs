@@ -6,6 +6,7 @@ use judge_relay_base::visible;
 use judge_relay_grading::download::platforms::Platform;
 use judge_relay_grading::feedback::{self, Written, is_zipped};
 use judge_relay_grading::gradebook::Summary;
+use judge_relay_grading::grades::question::GradingQuestion;
 use judge_relay_grading::output_file;
 use judge_relay_grading_operations::{Feedback, FilledGradebook};
 use serde_json::json;
@@ -22,6 +23,7 @@ pub(crate) struct Files<'a> {
     pub feedback: Option<(&'a Feedback, &'a Path)>,
     /// The number of hand-ins that lack a grade.
     pub without_grade: usize,
+    pub questions: &'a [GradingQuestion],
 }
 
 impl Files<'_> {
@@ -29,6 +31,8 @@ impl Files<'_> {
     pub fn write(&self, CommandOutput { mut json, text, mut is_done }: CommandOutput) -> CommandOutput {
         let mut paragraphs = vec![text];
         let mut next_steps = Vec::from_iter(missing_grades(self.without_grade));
+        next_steps.extend(self.questions.iter().map(|question| visible::line(&question.text())));
+        json["questions"] = json!(self.questions);
         if let Some((gradebook, target)) = self.gradebook {
             let filled = match output_file::write(target, gradebook.csv.as_bytes()) {
                 Ok(()) => {
@@ -76,12 +80,12 @@ fn how_to_import(platform: Option<Platform>, grades: &Path) -> String {
         Some(Platform::Moodle) => format!(
             "Next: in Moodle, choose \"Upload grading worksheet\" for {file}. After any earlier upload, tick\n\
              \"Allow updating records that have been modified more recently\", or Moodle skips the new grades.\n\
-             With that box ticked, the upload overwrites grades and comments entered since the download.\n\
+             With that box ticked, the upload overwrites grades entered since the download.\n\
              If there are any, download the worksheet again, and repeat this command."
         ),
         _ => format!(
             "Next: in Canvas's gradebook, choose Import for {file}.\n\
-             Canvas imports every column, so export again and repeat this command if any grade has changed."
+             If you've entered grades for this assignment since the export, export again and repeat this command."
         ),
     }
 }

@@ -2,6 +2,7 @@
 
 pub(super) mod files;
 mod mismatches;
+pub(super) mod policy;
 pub(super) mod report;
 
 use std::cell::Cell;
@@ -10,7 +11,6 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use judge_relay_base::visible;
-use judge_relay_grading::grades::assignment::Policy;
 use judge_relay_grading_operations::{self as grading, Answers, GradebookFile, Input, Limits, Options, Progress};
 use judge_relay_operations::{OperationError, Outcome, Session};
 
@@ -41,8 +41,13 @@ async fn grade(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOu
         encoding: arguments.encoding,
         gradebook: arguments.gradebook.as_deref().map(read_gradebook).transpose()?,
         column: arguments.column.clone(),
-        policy: Policy { scales: arguments.scale, keeps_grades: arguments.keep_grades },
-        answers: Answers { outer_folder: arguments.outer_folder },
+        policy: arguments.policy.policy(),
+        answers: Answers {
+            outer_folder: arguments.outer_folder,
+            same_students: arguments.same_students,
+            replaces_hand_ins: arguments.replace_hand_ins,
+            ignores_unread_files: arguments.ignore_unread_files,
+        },
         confirms: arguments.write_zeros,
         rejudges: arguments.rejudge,
         with_feedback: arguments.feedback.is_some(),
@@ -63,7 +68,7 @@ pub(super) fn read_gradebook(file: &Path) -> Outcome<GradebookFile> {
     Ok(GradebookFile { name: file.to_owned(), content: fs::read(file).map_err(unreadable)? })
 }
 
-fn print(progress: Progress<'_>, next_line_at: &Cell<Instant>) {
+pub(super) fn print(progress: Progress<'_>, next_line_at: &Cell<Instant>) {
     match progress {
         Progress::Submitting { number, total } if next_line_at.get() <= Instant::now() => {
             err!("submitting hand-in {number} of {total}");

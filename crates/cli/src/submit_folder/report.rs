@@ -49,6 +49,7 @@ pub(super) fn output(mut report: Report, tenant: &str, arguments: &Arguments) ->
         gradebook: report.gradebook.as_ref().zip(arguments.grades.as_deref()),
         feedback: arguments.feedback.as_deref().map(|target| (&report.feedback, target)),
         without_grade: report.without_grade(),
+        questions: &report.questions,
     };
     files.write(CommandOutput { json, text: paragraphs.join("\n\n"), is_done: report.is_complete() })
 }

@@ -293,6 +293,7 @@ fn cell(context: &PageContext, cell: &ResultCell) -> Markup {
         }
         @if cell.combined { small.below { (context.label(L::ResultCombined)) } }
         @if cell.outdated { small.below { (context.label(L::ResultOutdated)) } }
+        @if let Some(grade) = &cell.teacher_grade { small.below { (context.named(L::ResultByHand, grade)) } }
         @match cell.attempts {
             Some(0) => {}
             Some(attempts) => { small.below { (context.named(attempts_label, &number(attempts))) } }

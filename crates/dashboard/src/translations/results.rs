@@ -12,6 +12,7 @@ labels! {
     NoResultsYet "There are no results yet. They'll appear here as submissions are judged." "还没有成绩。成绩来自提交。"
     ResultSolved "Solved" "已通过"
     ResultUnsolved "Not solved" "未通过"
+    ResultByHand "Graded by hand: {}" "手动评分：{}"
     ResultWithheld "Withheld" "暂不给分"
     ResultUnjudged "Unjudged" "待评测"
     AttemptsBefore "attempts before: {}" "此前尝试：{}"

@@ -7,7 +7,6 @@ use judge_relay_store::db::sql::{Sql, row, sql, sql_file};
 use judge_relay_store::reports::result_table::ResultFilter;
 use judge_relay_store::{Pool, StoreResult};
 use serde::Serialize;
-use serde_json::Value;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
@@ -95,9 +94,9 @@ row! {
         pub graded_at: DateTime<Utc>,
         /// `None` if only an earlier release has graded the student.
         pub details: Option<String>,
-        /// In millionths of a point.
-        pub written_grades: Vec<i64>,
-        pub earlier_scores: Value,
+        pub memory: String,
+        /// Whether its download has been cleared for any version.
+        pub was_cleared: bool,
         /// Whether its download is cleared for the current version.
         pub is_cleared: bool,
         /// The generation of the verdict that the last review has let give a grade.
@@ -108,7 +107,7 @@ row! {
 /// The most recently graded come first.
 pub async fn read(pool: &Pool, tenant: &str, key: &GradingKey) -> StoreResult<Vec<StoredHandIn>> {
     let statement = sql!(
-        "select user_id, h.submission_id, graded_at, details, written_grades, earlier_scores,
+        "select user_id, h.submission_id, graded_at, details, memory::text, cleared_version is not null as was_cleared,
                 is_outdated(cleared_version, tenant, problem_id) is false as is_cleared, released_generation
          from hand_ins h left join chosen_submissions using (tenant, course_id, contest_id, problem_id, user_id)
          where {of_grading} order by graded_at desc, user_id",
@@ -123,6 +122,7 @@ pub struct NewHandIn {
     /// Whether it's withheld whatever a review may find.
     pub is_withheld: bool,
     pub details: String,
+    pub memory: String,
 }
 
 /// There's at most one hand-in for each user. `cleared_version` is the version for which their download is cleared.
@@ -140,6 +140,7 @@ pub async fn store(
         queue = reviews::queue(tenant, key),
         withheld = Vec::from_iter(hand_ins.iter().filter(|one| one.is_withheld).map(|one| one.user_id.as_str())),
         details = Vec::from_iter(hand_ins.iter().map(|one| one.details.as_str())),
+        memories = Vec::from_iter(hand_ins.iter().map(|one| one.memory.as_str())),
         cleared_version,
         tenant,
         course_id = key.course(),
@@ -170,15 +171,15 @@ pub async fn clear(
     Ok(())
 }
 
-/// Adds to the grades that we've written. Each is a user, and millionths of a point.
-pub async fn add_written(pool: &Pool, tenant: &str, key: &GradingKey, grades: &[(&str, i64)]) -> StoreResult<()> {
-    let (user_ids, grades): (Vec<&str>, Vec<i64>) = grades.iter().copied().unzip();
+/// Replaces the memories of these users.
+pub async fn remember(pool: &Pool, tenant: &str, key: &GradingKey, memories: &[(&str, String)]) -> StoreResult<()> {
     let statement = sql!(
-        "update hand_ins set written_grades = written_grades || given.grade
-         from unnest({user_ids}::text[], {grades}::bigint[]) as given (student, grade)
-         where {of_grading} and user_id = given.student and given.grade <> all(written_grades)",
-        user_ids,
-        grades,
+        "with locked as (select from gradings where {of_grading} for update)
+         update hand_ins set memory = given.remembered
+         from unnest({user_ids}::text[], {memories}::text[]::jsonb[]) as given (student, remembered)
+         where {of_grading} and user_id = given.student and memory <> given.remembered and exists (table locked)",
+        user_ids = Vec::from_iter(memories.iter().map(|(user, _)| *user)),
+        memories = Vec::from_iter(memories.iter().map(|(_, memory)| memory.as_str())),
         of_grading = key.of_grading(tenant)
     );
     statement.execute(&mut pool.get().await?).await?;

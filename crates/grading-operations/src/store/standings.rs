@@ -117,3 +117,18 @@ pub async fn count_students(
         sql_file!("students.sql", problem_id = &filter.problem_id, in_scope = filter.in_scope(tenant), version);
     Ok(statement.get_result(&mut pool.get().await?).await?)
 }
+
+/// Those of the submissions that are waiting for a verdict. One whose checker or driver has failed may never get it.
+pub async fn pending(pool: &Pool, ids: &[Uuid]) -> StoreResult<Vec<Uuid>> {
+    let statement = sql!(
+        "select s.id from submissions s
+         where s.id = any({ids}) and s.state not in ('judged', 'cancelled', 'parked') and s.excluded_at is null
+             and not exists (
+                 select from results r
+                 where r.submission_id = s.id and r.generation = s.generation and r.disposition = 'system_error'
+                     and r.report -> 'checker_failure' is not null
+             )",
+        ids
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
+}

@@ -1,5 +1,5 @@
--- Stores the hand-ins of a grading, and makes their submissions the ones that count in the results. The grades that
--- we've written for a student stay. A hand-in whose submission has just been deleted is left out.
+-- Stores the hand-ins of a grading, and makes their submissions the ones that count in the results. A hand-in whose
+-- submission has just been deleted is left out.
 --
 -- Another submission than before is withheld until the review that this queues.
 --
@@ -17,7 +17,8 @@ given as (
     select
         unnest({user_ids}::text[]) as user_id,
         unnest({submission_ids}::uuid[]) as submission_id,
-        unnest({details}::text[]) as details
+        unnest({details}::text[]) as details,
+        unnest({memories}::text[])::jsonb as memory
     from locked
 ),
 
@@ -34,9 +35,10 @@ queued as (
 
 stored as (
     insert into hand_ins
-        (tenant, course_id, contest_id, problem_id, user_id, submission_id, graded_at, details, cleared_version)
+        (tenant, course_id, contest_id, problem_id, user_id, submission_id, graded_at, details, memory, cleared_version)
     select
-        {tenant}, {course_id}, {contest_id}, {problem_id}, user_id, submission_id, graded_at, details, {cleared_version}
+        {tenant}, {course_id}, {contest_id}, {problem_id}, user_id, submission_id, graded_at, details, memory,
+        {cleared_version}
     from existing
     order by user_id
     on conflict (tenant, course_id, contest_id, problem_id, user_id) do update
@@ -44,6 +46,7 @@ stored as (
         submission_id = excluded.submission_id,
         graded_at = excluded.graded_at,
         details = excluded.details,
+        memory = excluded.memory,
         cleared_version = excluded.cleared_version
 )
 

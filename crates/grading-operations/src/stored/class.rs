@@ -13,7 +13,7 @@ use judge_relay_operations::{Outcome, Session};
 use judge_relay_store::db::sql::decoded;
 use uuid::Uuid;
 
-use super::{Details, GradingKey, keeping};
+use super::{Details, GradingKey};
 use crate::feedback::Cover;
 use crate::store::hand_ins;
 use crate::store::standings::{self, Standing};
@@ -79,15 +79,31 @@ impl Class {
                 released_generation: row.released_generation,
             };
             class.sources.extend(row.submission_id.map(|id| (id, source)));
-            let own_grades = keeping::own_grades(&row);
-            class.hand_ins.push(HandIn { number, own_grades, submission_id: row.submission_id, ..details.hand_in });
+            let memory = decoded(&row.memory)?;
+            class.hand_ins.push(HandIn { number, memory, submission_id: row.submission_id, ..details.hand_in });
         }
         class.hand_ins.sort_by(|one, other| one.student.cmp(&other.student));
         Ok(Some(class))
     }
 
+    /// By user: a submission whose verdict the hand-in is waiting for.
+    pub async fn pending(&self, session: Session<'_>) -> Outcome<BTreeMap<&str, Uuid>> {
+        let ids = self.submissions();
+        let pending = BTreeSet::from_iter(again(async || standings::pending(session.pool, &ids).await).await?);
+        let of_hand_in = |(user, counted): (&str, Uuid)| {
+            let mut tries = self.other_tries.get(user).into_iter().flatten().copied().chain([counted]);
+            tries.find(|id| pending.contains(id))
+        };
+        let counted = self.hand_ins.iter().filter_map(|one| one.user.as_deref().zip(one.submission_id));
+        Ok(counted.filter_map(|one| Some((one.0, of_hand_in(one)?))).collect())
+    }
+
+    fn submissions(&self) -> Vec<Uuid> {
+        self.sources.keys().chain(self.other_tries.values().flatten()).copied().collect()
+    }
+
     pub async fn standings(&self, session: Session<'_>) -> Outcome<BTreeMap<Uuid, Standing>> {
-        let ids = Vec::from_iter(self.sources.keys().chain(self.other_tries.values().flatten()).copied());
+        let ids = self.submissions();
         let all = again(async || standings::read(session.pool, session.tenant, &ids).await).await?;
         Ok(all.into_iter().map(|standing| (standing.id, standing)).collect())
     }

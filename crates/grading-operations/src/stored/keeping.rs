@@ -1,14 +1,14 @@
-//! Stores the hand-ins of a grading, and the grades that it has written into a gradebook.
+//! Stores the hand-ins of a grading, and what it has learned from a gradebook.
 
 use std::collections::BTreeMap;
 
 use judge_relay_grading::download::platforms::Layout;
-use judge_relay_grading::grades::hand_in::{Gap, HandIn, OwnGrades};
+use judge_relay_grading::grades::assignment::Assignment;
+use judge_relay_grading::grades::hand_in::{Gap, HandIn};
+use judge_relay_grading::grades::memory::Memory;
 use judge_relay_grading::grades::outcome::Outcome as HandInOutcome;
 use judge_relay_grading::grades::proof::Batch;
-use judge_relay_grading::grades::rounded;
 use judge_relay_grading::projects::graded::{Graded, Withheld};
-use judge_relay_judging::problem::scoring::Points;
 use judge_relay_operations::common::retry::again;
 use judge_relay_operations::{Outcome, Session};
 use serde_json::json;
@@ -17,32 +17,48 @@ use uuid::Uuid;
 use super::{Details, GradingKey, JudgedProgram};
 use crate::feedback::Cover;
 use crate::run::Run;
-use crate::store::hand_ins::{self, NewHandIn, StoredHandIn};
+use crate::store::gradings;
+use crate::store::hand_ins::{self, NewHandIn};
 
-/// Tells each hand-in which grades in its student's cell are ours.
-pub(crate) async fn add_own_grades(run: &Run<'_>, hand_ins: &mut [HandIn]) -> Outcome<()> {
-    let Session { pool, tenant, .. } = run.session;
-    let stored = again(async || hand_ins::read(pool, tenant, &run.key).await).await?;
-    let by_user = BTreeMap::from_iter(stored.iter().map(|row| (row.user_id.as_str(), row)));
-    for hand_in in hand_ins {
-        let row = hand_in.user.as_deref().and_then(|user| by_user.get(user));
-        hand_in.own_grades = row.copied().map(own_grades).unwrap_or_default();
+/// By user: what's to be remembered once the gradebook has these outcomes.
+pub(crate) fn memories<'a>(
+    outcomes: &'a [HandInOutcome<'_>],
+    assignment: Option<&Assignment>,
+) -> BTreeMap<&'a str, Memory> {
+    let mut memories = BTreeMap::new();
+    for outcome in outcomes {
+        let Some(user) = outcome.hand_in.user.as_deref() else { continue };
+        let memory = memories.entry(user).or_insert_with(|| outcome.hand_in.memory.clone());
+        if let Some(assignment) = assignment {
+            outcome.add_to(memory, assignment);
+        }
+    }
+    memories
+}
+
+/// Records the gradebook's scaling, and the memories of students whose hand-ins stay.
+pub(crate) async fn remember<'a>(
+    Session { pool, tenant, .. }: Session<'_>,
+    key: &GradingKey,
+    assignment: Option<&Assignment>,
+    memories: impl IntoIterator<Item = (&'a &'a str, &'a Memory)>,
+) -> Outcome<()> {
+    if let Some(assignment) = assignment {
+        again(async || gradings::set_scaling(pool, tenant, key, assignment.scaling).await).await?;
+    }
+    let memories = Vec::from_iter(memories.into_iter().map(|(user, memory)| (*user, json!(memory).to_string())));
+    if !memories.is_empty() {
+        again(async || hand_ins::remember(pool, tenant, key, &memories).await).await?;
     }
     Ok(())
 }
 
-pub(super) fn own_grades(row: &StoredHandIn) -> OwnGrades {
-    OwnGrades {
-        written: row.written_grades.iter().map(|grade| Points { millionths: grade.unsigned_abs() }).collect(),
-        earlier_scores: serde_json::from_value(row.earlier_scores.clone()).unwrap_or_default(),
-    }
-}
-
-/// Replaces the stored hand-ins of these students. `covers` is by user.
+/// Replaces the stored hand-ins of these students, except for the held ones. The maps are by user.
 pub(crate) async fn store(
     run: &Run<'_>,
     layout: Option<&Layout>,
-    outcomes: &[HandInOutcome<'_>],
+    hand_ins: &[HandIn],
+    memories: &BTreeMap<&str, Memory>,
     batch: &Batch,
     covers: &BTreeMap<String, Cover>,
     version_id: Option<Uuid>,
@@ -52,7 +68,7 @@ pub(crate) async fn store(
     let graded = BTreeMap::from_iter(batch.graded.iter().map(|one| (&one.program.user, one)));
     let mut new = BTreeMap::new();
     // If a user has several hand-ins, the one with a submission comes last and stays.
-    let mut all = Vec::from_iter(outcomes.iter().map(|outcome| &outcome.hand_in));
+    let mut all = Vec::from_iter(hand_ins.iter().filter(|hand_in| hand_in.held.is_none()));
     all.sort_by_key(|hand_in| hand_in.submission_id.is_some());
     for hand_in in all {
         let Some(user) = &hand_in.user else { continue };
@@ -73,14 +89,14 @@ pub(crate) async fn store(
             submission_id: hand_in.submission_id,
             is_withheld: details.hand_in.why_withheld().is_some(),
             details: json!(details).to_string(),
+            memory: json!(memories[user.as_str()]).to_string(),
         };
         new.insert(user.as_str(), row);
     }
     let erased = run.erased(&Vec::from_iter(new.keys().copied())).await?;
     let new = Vec::from_iter(new.into_values().filter(|one| !erased.contains(&one.user_id)));
     let cleared_version = version_id.filter(|_| batch.is_cleared);
-    again(async || hand_ins::store(pool, tenant, &run.key, &new, cleared_version).await).await?;
-    add_written(run.session, &run.key, outcomes).await
+    Ok(again(async || hand_ins::store(pool, tenant, &run.key, &new, cleared_version).await).await?)
 }
 
 /// The hand-in without the reasons that its submission's next verdict will end.
@@ -94,18 +110,4 @@ fn lasting(hand_in: &HandIn, one: Option<&Graded>) -> HandIn {
         gap: if one.is_some_and(has_stopped_early) { Some(Gap::Unfinished) } else { hand_in.gap.clone() },
         ..hand_in.clone()
     }
-}
-
-/// Records the grades that a gradebook has received from these outcomes. A grade that was already in its cell may be
-/// the teacher's, so it doesn't become ours.
-pub(super) async fn add_written(session: Session<'_>, key: &GradingKey, outcomes: &[HandInOutcome<'_>]) -> Outcome<()> {
-    let mut grades = Vec::new();
-    for outcome in outcomes {
-        let grade = outcome.written().map(|points| rounded(points).millionths.cast_signed());
-        grades.extend(outcome.hand_in.user.as_deref().zip(grade));
-    }
-    if !grades.is_empty() {
-        again(async || hand_ins::add_written(session.pool, session.tenant, key, &grades).await).await?;
-    }
-    Ok(())
 }

@@ -5,7 +5,9 @@
 mod class;
 pub(crate) mod keeping;
 mod reading;
+mod rejudge;
 pub mod review;
+pub(crate) mod students;
 
 use judge_relay_grading::grades::hand_in::HandIn;
 use judge_relay_operations::{OperationError, Outcome, Session};
@@ -15,9 +17,10 @@ use serde_json::json;
 use uuid::Uuid;
 
 pub use self::reading::{FeedbackFor, Filling, ReadOptions, StoredGrading, read};
+pub use self::rejudge::{await_verdicts, rejudge};
 use crate::feedback::Cover;
-use crate::store::hand_ins;
 pub use crate::store::hand_ins::{GradingKey, GradingSummary};
+use crate::store::{hand_ins, removal};
 
 /// The most gradings of a list.
 pub const LIST_MAX: i64 = 1_000;
@@ -53,6 +56,18 @@ pub async fn list(
     course_id: Option<&str>,
 ) -> Outcome<Vec<GradingSummary>> {
     session.store(hand_ins::list(session.pool, session.tenant, problem_id, course_id, LIST_MAX)).await
+}
+
+/// The users whose hand-ins are stored.
+pub async fn users(session: Session<'_>, key: &GradingKey) -> Outcome<Vec<String>> {
+    let rows = session.store(hand_ins::read(session.pool, session.tenant, key)).await?;
+    Ok(rows.into_iter().map(|row| row.user_id).collect())
+}
+
+/// The submissions that gradings have made for the student are excluded, so the student also leaves the results.
+pub async fn remove_student(session: Session<'_>, key: &GradingKey, user_id: &str) -> Outcome<()> {
+    let is_removed = session.store(removal::remove(session.pool, session.tenant, key, user_id, session.by)).await?;
+    if is_removed { Ok(()) } else { Err(OperationError::NotFound("student")) }
 }
 
 /// The submissions stay, and all of them count in the results again.

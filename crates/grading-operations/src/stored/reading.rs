@@ -10,6 +10,8 @@ use judge_relay_grading::grades::evidence::Evidence;
 use judge_relay_grading::grades::hand_in::HandIn;
 use judge_relay_grading::grades::outcome::Outcome as HandInOutcome;
 use judge_relay_grading::grades::proof::Batch;
+use judge_relay_grading::grades::question::GradingQuestion;
+use judge_relay_grading::grades::scaling::Scaling;
 use judge_relay_grading::grades::statistics::Statistics;
 use judge_relay_grading::grades::table::Row;
 use judge_relay_grading::grades::warning::Warning;
@@ -26,10 +28,12 @@ use uuid::Uuid;
 
 use super::class::{Class, with_verdict};
 use super::{GRADING, GradingKey, keeping, review};
+use crate::digests::{self, Source};
 use crate::feedback::{self, Feedback, Writer};
+use crate::gradebook::rejection;
 use crate::inputs::{points_of, refusal};
-use crate::store::hand_ins;
 use crate::store::standings::Standing;
+use crate::store::{gradings, hand_ins};
 use crate::verification::Verifier;
 use crate::{
     DoubtedCase, FilledGradebook, GradebookFile, GradedProblem, Limits, doubted_cases, evidence, problem_files, proof,
@@ -84,6 +88,9 @@ pub struct StoredGrading {
     pub statistics: Statistics,
     /// By the students' names.
     pub hand_ins: Vec<Row>,
+    pub questions: Vec<GradingQuestion>,
+    /// The number of hand-ins that are waiting for a verdict.
+    pub pending: usize,
     pub gradebook: Option<FilledGradebook>,
     /// Empty unless the options ask for it.
     pub feedback: Feedback,
@@ -105,9 +112,12 @@ pub async fn read(session: Session<'_>, key: &GradingKey, options: &ReadOptions)
     let version = again(async || problems::numbered(&mut *pool.get().await?, tenant, &key.problem_id, None).await);
     let version = version.await?;
     let problem_points = points_in_scope(session, key, version.as_ref()).await?;
-    let open = |filling| open_gradebook(filling, &class, key, problem_points, &options.limits);
+    let scaling = again(async || gradings::scaling(pool, tenant, key).await).await?;
+    let open = |filling| open_gradebook(filling, &class, key, problem_points, scaling, &options.limits);
     let gradebook = options.filling.as_ref().map(open).transpose()?;
 
+    // Counting first ensures that a report without pending hand-ins has all of their verdicts.
+    let pending = class.pending(session).await?.len();
     let Verdicts { mut graded, released, texts: verdicts } = class.read_verdicts(session, key, options).await?;
     if version.is_none() {
         // A deleted problem has no evidence left, so the last decision stands.
@@ -149,13 +159,18 @@ pub async fn read(session: Session<'_>, key: &GradingKey, options: &ReadOptions)
 
     let by_id = BTreeMap::from_iter(graded.iter().map(|one| (one.id, one)));
     let assignment = gradebook.as_ref().map(|gradebook| &gradebook.assignment);
-    let decide = |hand_in: HandIn| {
+    let complete = |hand_in: HandIn| {
         let one = hand_in.submission_id.and_then(|id| by_id.get(&id).copied());
         let is_outdated = one.is_some_and(|one| outdated.contains(&one.id));
-        HandInOutcome::decide(HandIn { is_outdated, ..with_verdict(hand_in, one) }, assignment)
+        HandIn { is_outdated, ..with_verdict(hand_in, one) }
     };
-    let outcomes = &Vec::from_iter(class.hand_ins.into_iter().map(decide));
-    keeping::add_written(session, key, outcomes).await?;
+    let outcomes =
+        &HandInOutcome::all_of(&Vec::from_iter(class.hand_ins.into_iter().map(complete)), assignment, scaling);
+    if assignment.is_some() {
+        keeping::remember(session, key, assignment, &keeping::memories(outcomes, assignment)).await?;
+    }
+    let mut questions = GradingQuestion::all_of(outcomes);
+    questions.retain(|question| question.parameter.is_about_gradebook());
 
     let problem = [(NameKind::Problem, key.problem_id.as_str())];
     let names = again(async || names::look_up(pool, tenant, problem).await).await?;
@@ -182,6 +197,8 @@ pub async fn read(session: Session<'_>, key: &GradingKey, options: &ReadOptions)
         statistics: Statistics::of(&grades, problem_points, &graded, &evidence.case_names),
         hand_ins: outcomes.iter().map(Row::of).collect(),
         gradebook: gradebook.as_ref().map(|gradebook| FilledGradebook::of(gradebook, outcomes)),
+        questions,
+        pending,
         feedback,
         doubted_cases: doubted_cases::read(session, &problem, &warnings, &|_| ()).await,
         warnings,
@@ -249,6 +266,7 @@ fn open_gradebook(
     class: &Class,
     key: &GradingKey,
     problem_points: Option<Points>,
+    scaling: Option<Scaling>,
     limits: &Limits,
 ) -> Outcome<Gradebook> {
     let options = gradebook::Options {
@@ -256,9 +274,11 @@ fn open_gradebook(
         column: ColumnChoice { name: column.as_deref(), problem: &key.problem_id },
         problem_points,
         policy: *policy,
+        scaling,
     };
-    let gradebook =
-        Gradebook::read(&file.name, &file.content, *encoding, limits.gradebook_cells, options).map_err(refusal)?;
-    gradebook.check_stored(&file.name, &class.hand_ins).map_err(refusal)?;
+    let mut gradebook =
+        Gradebook::read(&file.name, &file.content, *encoding, limits.gradebook_cells, options).map_err(rejection)?;
+    gradebook.match_stored(&file.name, &class.hand_ins).map_err(rejection)?;
+    gradebook.assignment.inputs = digests::of_inputs(Source::StoredGrading, &file.content, &class.hand_ins);
     Ok(gradebook)
 }

@@ -6,8 +6,10 @@ use std::{fs, io};
 
 use crate::download::file_types::has_zip_extension;
 use crate::download::{Download, platforms, zips};
+use crate::grades::memory::TeacherGrade;
 use crate::grades::outcome::{Grade, Outcome};
 use crate::grades::rounded;
+use crate::grades::scaling::Scaling;
 use crate::hand_ins::files::{Program, plain_files};
 use crate::output_file;
 
@@ -90,8 +92,21 @@ pub fn text_of_grade(outcome: &Outcome<'_>) -> String {
             format!("points: {}{}", share(points, out_of), origin.unwrap_or_default())
         }
         Ok(Grade::Solved(is_solved)) => format!("solved: {}", if is_solved { "yes" } else { "no" }),
-        Err(_) if outcome.is_kept() => "Your grade in the course's gradebook stays as it is.".to_owned(),
-        Err(_) => NO_GRADE.to_owned(),
+        Err(_) => match outcome.teacher_grade() {
+            // The whole group reads the feedback.
+            Some(_) if outcome.is_member => "Your grade in the course's gradebook stays as it is.".to_owned(),
+            Some(grade) => text_of_teachers(grade, outcome.scaling),
+            None => NO_GRADE.to_owned(),
+        },
+    }
+}
+
+fn text_of_teachers(grade: &TeacherGrade, scaling: Option<Scaling>) -> String {
+    match grade.points().zip(scaling) {
+        Some((points, scaling)) => {
+            format!("points: {} of {}, entered by your teacher", rounded(points), rounded(scaling.maximum))
+        }
+        None => format!("grade: {grade}, entered by your teacher"),
     }
 }
 

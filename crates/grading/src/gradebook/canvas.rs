@@ -9,6 +9,9 @@ use super::cells::{
 use super::error::SheetError;
 use crate::grades::assignment::Student;
 
+/// The columns after the ID that Canvas's import only uses to find the student.
+const OF_STUDENT: [&str; 5] = ["SIS User ID", "SIS Login ID", "Integration ID", "Root Account", "Section"];
+
 pub(super) fn contents(sheet: &Sheet, choice: ColumnChoice<'_>) -> Result<Contents, SheetError> {
     let header: Vec<&str> = sheet.header.iter().map(|name| name.trim()).collect();
     let id_column = match header[..] {
@@ -40,7 +43,9 @@ pub(super) fn contents(sheet: &Sheet, choice: ColumnChoice<'_>) -> Result<Conten
     let maximum =
         parse_points(&maxima[column]).ok_or_else(|| SheetError::NoPointsPossible(header[column].to_owned()))?;
     let has_decimal_comma = has_decimal_comma(&maxima[column]);
-    let columns = Columns { grade: column, has_decimal_comma, comments: 0..0, ignored: (0..id_column).collect() };
+    let is_left_out = |other: &usize| *other > id_column && *other != column && !OF_STUDENT.contains(&header[*other]);
+    let left_out = (0..header.len()).filter(is_left_out).collect();
+    let columns = Columns { grade: column, has_decimal_comma, left_out, ignored: (0..id_column).collect() };
     Ok(Contents { columns, maximum, students })
 }
 

@@ -1,7 +1,5 @@
 //! What the gradebooks of all platforms have in common, and how their cells are read.
 
-use std::ops::Range;
-
 use judge_relay_judging::problem::scoring::Points;
 use judge_relay_tabular::{Sheet, quoted};
 
@@ -17,8 +15,8 @@ pub(super) struct Contents {
 pub(super) struct Columns {
     pub grade: usize,
     pub has_decimal_comma: bool,
-    /// The comments of the teacher and the markers in Moodle.
-    pub comments: Range<usize>,
+    /// The columns that the new file leaves out, because importing them would overwrite other work.
+    pub left_out: Vec<usize>,
     /// The columns whose texts the platform's import does not store. Students write some of them.
     pub ignored: Vec<usize>,
 }

@@ -2,8 +2,9 @@
 
 use std::path::PathBuf;
 
-use judge_relay_judging::problem::scoring::Points;
 use judge_relay_tabular::quoted;
+
+use crate::grades::scaling::MaximumsDiffer;
 
 const MOODLE_ADVICE: &str = "use the file of \"Download grading worksheet\", with its columns in their order";
 const SCALE_ADVICE: &str = "Grade the assignment in points, not on a scale";
@@ -13,17 +14,9 @@ const CANVAS_ADVICE: &str = "use the file of Export in Canvas's gradebook";
 pub enum GradebookError {
     #[error("{file} cannot be filled with grades: {error}")]
     Sheet { file: PathBuf, error: SheetError },
-    #[error(
-        "{group:?} is a group in {file}, and a group's hand-in has no participant number. Grade without the \
-         gradebook, and enter the grades in Moodle. Do not upload the feedback files to Moodle 4.1.0 to 4.1.4, \
-         4.2.0 or 4.2.1, which may give them to other students"
-    )]
-    Group { file: PathBuf, group: String },
-    #[error(
-        "no hand-in of {download} has its number in a row of {file}. Both must be from one assignment, without groups"
-    )]
+    #[error("no hand-in of {download} has a row in {file}. Both must be from the same assignment")]
     OtherAssignment { file: PathBuf, download: PathBuf },
-    #[error("{file} has no row for any student of this grading. Both must be from one assignment, without groups")]
+    #[error("{file} has no row for any student of this grading. Both must be from the same assignment")]
     OtherGrading { file: PathBuf },
 }
 
@@ -32,17 +25,14 @@ pub enum GradebookError {
 pub enum SheetError {
     #[error(transparent)]
     Unreadable(#[from] judge_relay_tabular::Error),
+    #[error(transparent)]
+    MaximumsDiffer(#[from] MaximumsDiffer),
     #[error("gradebooks are not supported for {0}; grade without one")]
     Unsupported(&'static str),
     #[error("line {line} repeats the number of {student}; keep one row")]
     RepeatedNumber { line: u64, student: String },
     #[error("the assignment's maximum is 0; give the assignment points, and download this file again")]
     MaximumIsZero,
-    #[error(
-        "the problem has {points} points, but the assignment's maximum is {maximum}. Use --scale to convert the \
-         grades, or change the maximum and download this file again"
-    )]
-    MaximumTooLow { points: Points, maximum: Points },
 
     #[error("it has no students; {MOODLE_ADVICE}")]
     NoStudents,

@@ -6,27 +6,26 @@ mod error;
 mod moodle;
 mod summary;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use judge_relay_judging::encoding::Encoding;
 use judge_relay_judging::problem::scoring::Points;
-use judge_relay_tabular::{Sheet, quoted};
+use judge_relay_tabular::Sheet;
+use uuid::Uuid;
 
 pub use self::cells::ColumnChoice;
 use self::cells::{Columns, Contents, guard_formula};
 pub use self::error::{GradebookError, SheetError};
 pub use self::summary::Summary;
 use crate::download::Download;
-use crate::download::platforms::{Layout, Platform, PlatformPath};
-use crate::grades::assignment::{Assignment, Cell, Lock, Policy, Student, are_alike};
+use crate::download::platforms::{Layout, Platform};
+use crate::grades::assignment::{Assignment, Cell, Lock, Policy, Student};
 use crate::grades::hand_in::HandIn;
 use crate::grades::outcome::Outcome;
 use crate::grades::rounded;
+use crate::grades::scaling::Scaling;
 use crate::hand_ins::files::Found;
-
-/// A problem may have up to this percentage of the assignment's maximum, because the rest may be a bonus.
-const POINTS_PERCENT_MAX: u64 = 150;
 
 pub struct Gradebook {
     pub assignment: Assignment,
@@ -44,6 +43,8 @@ pub struct Options<'a> {
     /// `None` for a pass-fail problem.
     pub problem_points: Option<Points>,
     pub policy: Policy,
+    /// What the stored grading remembers.
+    pub scaling: Option<Scaling>,
 }
 
 impl Gradebook {
@@ -61,7 +62,7 @@ impl Gradebook {
     }
 
     pub(crate) fn of(sheet: Sheet, options: Options<'_>) -> Result<Gradebook, SheetError> {
-        let Options { layout, column, problem_points, policy } = options;
+        let Options { layout, column, problem_points, policy, scaling } = options;
         let Contents { columns, maximum, students } = match layout.platform {
             Platform::Moodle => moodle::contents(&sheet, layout, column.name)?,
             Platform::Canvas if !layout.is_anonymous => canvas::contents(&sheet, column)?,
@@ -70,12 +71,9 @@ impl Gradebook {
         if maximum == Points::default() {
             return Err(SheetError::MaximumIsZero);
         }
-        if let Some(points) = problem_points.filter(|_| !policy.scales)
-            && points.millionths * 100 > maximum.millionths * POINTS_PERCENT_MAX
-        {
-            return Err(SheetError::MaximumTooLow { points, maximum });
-        }
-        let mut assignment = Assignment { maximum, students: BTreeMap::new(), policy };
+        let scaling = Scaling::choose(maximum, problem_points, policy.scales, scaling)?;
+        let mut assignment =
+            Assignment { scaling, students: BTreeMap::new(), groups: None, policy, inputs: Uuid::nil() };
         for mut student in students {
             let row = &sheet.rows[student.row];
             student.cell = cells::read_grade(&row.cells[columns.grade]);
@@ -91,28 +89,30 @@ impl Gradebook {
         self.assignment.students.values().filter_map(|one| Some((one.number, one.name.as_deref()?))).collect()
     }
 
-    /// Refuses a download that does not belong to this gradebook, which is from `file`.
-    pub fn check_download(&self, file: &Path, download: &Download, found: &Found) -> Result<(), GradebookError> {
+    /// Finds the rows for a download, and rejects it if it doesn't belong to this gradebook, which is from `file`.
+    pub fn match_download(&mut self, file: &Path, download: &Download, found: &Found) -> Result<(), GradebookError> {
         let paths: Vec<String> = found.files().map(|file| download.relative(file)).collect();
-        let paths: Vec<_> = paths.iter().filter_map(|path| self.platform.recognise(path)).collect();
-        if let Some(group) = self.find_group(&paths) {
-            return Err(GradebookError::Group { file: file.to_owned(), group: group.to_owned() });
+        let platform = self.platform;
+        let paths = paths.iter().filter_map(|path| platform.recognise(path));
+        if self.match_owners(paths.filter_map(|path| Some((path.student_name, path.number()?)))) {
+            return Ok(());
         }
-        if !paths.iter().filter_map(PlatformPath::number).any(|number| self.assignment.students.contains_key(&number)) {
-            return Err(GradebookError::OtherAssignment { file: file.to_owned(), download: download.given.clone() });
-        }
-        Ok(())
+        Err(GradebookError::OtherAssignment { file: file.to_owned(), download: download.given.clone() })
     }
 
     /// The same for the hand-ins of a stored grading.
-    pub fn check_stored(&self, file: &Path, hand_ins: &[HandIn]) -> Result<(), GradebookError> {
-        let has_row = |one: &HandIn| one.number.is_some_and(|number| self.assignment.students.contains_key(&number));
-        if hand_ins.iter().any(has_row) { Ok(()) } else { Err(GradebookError::OtherGrading { file: file.to_owned() }) }
+    pub fn match_stored(&mut self, file: &Path, hand_ins: &[HandIn]) -> Result<(), GradebookError> {
+        let has_rows = self.match_owners(hand_ins.iter().filter_map(|one| Some((one.name.as_deref(), one.number?))));
+        if has_rows { Ok(()) } else { Err(GradebookError::OtherGrading { file: file.to_owned() }) }
     }
 
-    /// The name of a Moodle group that has one of these paths.
-    fn find_group<'a>(&self, paths: &[PlatformPath<'a>]) -> Option<&'a str> {
-        moodle::find_group(&self.sheet, self.columns.grade, &self.assignment, paths)
+    /// Takes the name and number of each student or group. Returns whether any of them has a row.
+    fn match_owners<'a>(&mut self, owners: impl Iterator<Item = (Option<&'a str>, u64)>) -> bool {
+        let owners = BTreeSet::from_iter(owners);
+        let named = owners.iter().filter_map(|(name, number)| Some(((*name)?, *number))).collect();
+        self.assignment.groups = moodle::find_groups(&self.sheet, self.columns.grade, &self.assignment, &named);
+        self.assignment.groups.is_some()
+            || owners.iter().any(|(_, number)| self.assignment.students.contains_key(number))
     }
 
     /// The text of the new file.
@@ -121,7 +121,7 @@ impl Gradebook {
         let separator = if self.columns.has_decimal_comma { "," } else { "." };
         for (student, points) in outcomes.iter().filter_map(|outcome| outcome.student.zip(outcome.written())) {
             // Rounding must not exceed a maximum that has more decimals.
-            let points = rounded(points).min(self.assignment.maximum.max(points));
+            let points = rounded(points).min(self.assignment.scaling.maximum.max(points));
             sheet.rows[student.row].cells[self.columns.grade] = points.to_string().replace('.', separator);
         }
         for row in &mut sheet.rows {
@@ -129,6 +129,12 @@ impl Gradebook {
             if self.platform == Platform::Moodle {
                 row.cells.iter_mut().for_each(moodle::guard_backslashes);
             }
+        }
+        let mut is_kept = vec![true; sheet.header.len()];
+        self.columns.left_out.iter().for_each(|column| is_kept[*column] = false);
+        for cells in sheet.rows.iter_mut().map(|row| &mut row.cells).chain([&mut sheet.header]) {
+            let mut is_kept = is_kept.iter();
+            cells.retain(|_| is_kept.next() == Some(&true));
         }
         sheet.to_csv()
     }
@@ -139,26 +145,17 @@ impl Gradebook {
     }
 
     fn warnings(&self, outcomes: &[Outcome<'_>]) -> Vec<String> {
-        let Assignment { maximum, policy, ref students } = self.assignment;
-        let has_text = |column: &usize| self.sheet.rows.iter().any(|row| !row.cells[*column].trim().is_empty());
-        let of_comments = self.columns.comments.clone().filter(has_text).map(|column| {
-            format!(
-                "Moodle's import strips the links and the layout of your comments. To keep them, delete the whole \
-                 column {} from the new file. An emptied cell would erase its comment",
-                quoted(&self.sheet.header[column])
-            )
+        let Assignment { scaling: Scaling { maximum, .. }, students, groups, .. } = &self.assignment;
+        let of_groups = groups.is_some().then(|| {
+            "Moodle 4.1.0 to 4.1.4, 4.2.0 and 4.2.1 may give a group's feedback file to another student".to_owned()
         });
         let of_locks = students.values().any(|student| matches!(student.lock, Lock::Unknown(_))).then(|| {
             "some grades are locked, and Moodle will not import them. See the column \"can be changed\"".to_owned()
         });
-        let of_points = match self.problem_points {
-            Some(points) if policy.scales || are_alike(points, maximum) => None,
-            Some(points) => Some(format!(
-                "the problem has {points} points, but the assignment's maximum is {maximum}. To convert the grades, \
-                 use --scale"
-            )),
-            None => Some(format!("the problem has no points, so a solution gets {maximum}, and anything else 0")),
-        };
+        let of_points = self
+            .problem_points
+            .is_none()
+            .then(|| format!("the problem has no points, so a solution gets {maximum}, and anything else 0"));
         let zero = Points::default();
         let zeros = outcomes.iter().filter(|one| one.points() == Some(zero)).filter_map(|one| one.student);
         let zeros = Vec::from_iter(zeros.filter(|student| !student.cell.has(zero)).map(Student::label)).join(", ");
@@ -174,7 +171,7 @@ impl Gradebook {
         let of_stale = (!stale.is_empty()).then(|| {
             format!("these students don't get a grade now, but their cells still contain an earlier one: {stale}")
         });
-        of_comments.chain([of_locks, of_points, of_zeros, of_stale].into_iter().flatten()).collect()
+        [of_groups, of_locks, of_points, of_zeros, of_stale].into_iter().flatten().collect()
     }
 }
 

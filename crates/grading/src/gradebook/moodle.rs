@@ -4,7 +4,7 @@
 //! whether the grade can be changed, time of the hand-in, (online text), time of the grade, (comments, those of
 //! each marker).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use judge_relay_judging::problem::scoring::Points;
 use judge_relay_tabular::{Sheet, SheetRow};
@@ -14,8 +14,8 @@ use super::cells::{
     Columns, Contents, column_names, has_decimal_comma, is_empty_or_points, is_same_name, parse_digits, parse_points,
 };
 use super::error::SheetError;
-use crate::download::platforms::{Layout, PlatformPath};
-use crate::grades::assignment::{Assignment, Lock, Student};
+use crate::download::platforms::Layout;
+use crate::grades::assignment::{Assignment, Lock, Student, remembered};
 
 const IDENTIFIER: usize = 0;
 const NAME: usize = 1;
@@ -35,9 +35,13 @@ pub(super) fn contents(sheet: &Sheet, layout: &Layout, column_name: Option<&str>
         students.iter_mut().zip(cells(sheet, status)).for_each(|(student, cell)| student.status = status_of(cell));
     }
     students.iter_mut().zip(locks(sheet, column)).for_each(|(student, lock)| student.lock = lock);
+    if let Some(time) = submission_time(sheet, column) {
+        students.iter_mut().zip(cells(sheet, time)).for_each(|(student, cell)| student.time = Some(remembered(cell)));
+    }
     let comments = first_comments(sheet, column).unwrap_or(sheet.header.len())..sheet.header.len();
     let ignored = (NAME..sheet.header.len()).filter(|other| *other != column && !comments.contains(other)).collect();
-    Ok(Contents { columns: Columns { grade: column, has_decimal_comma, comments, ignored }, maximum, students })
+    let columns = Columns { grade: column, has_decimal_comma, left_out: comments.collect(), ignored };
+    Ok(Contents { columns, maximum, students })
 }
 
 /// An identifier is a word and a number: `Participant 51`, `Teilnehmer/in51`.
@@ -118,11 +122,21 @@ fn locks(sheet: &Sheet, grade: usize) -> Vec<Lock> {
     cells(sheet, column).map(lock).collect()
 }
 
+fn has_times(sheet: &Sheet, column: usize) -> bool {
+    cells(sheet, column).all(|cell| cell == "-" || cell.matches(char::is_numeric).count() >= TIME_DIGITS_MIN)
+}
+
+/// The first of the two times after the grade.
+fn submission_time(sheet: &Sheet, grade: usize) -> Option<usize> {
+    let mut times = (grade + 2..sheet.header.len()).filter(|column| has_times(sheet, *column));
+    let first_of_two = times.next().filter(|_| times.next().is_some());
+    sheet.header.iter().position(|name| is_same_name(name, "Last modified (submission)")).or(first_of_two)
+}
+
 /// The columns of comments are the last ones, and follow the two times.
 fn first_comments(sheet: &Sheet, grade: usize) -> Option<usize> {
-    let is_time = |cell: &str| cell == "-" || cell.matches(char::is_numeric).count() >= TIME_DIGITS_MIN;
     let is_named = |name: &String| is_same_name(name, "Feedback comments") || is_same_name(name, "Marker 1 comment");
-    let last_time = (grade + 4..sheet.header.len()).rfind(|column| cells(sheet, *column).all(is_time));
+    let last_time = (grade + 4..sheet.header.len()).rfind(|column| has_times(sheet, *column));
     sheet.header.iter().position(is_named).or(last_time.map(|column| column + 1))
 }
 
@@ -134,22 +148,40 @@ pub(super) fn guard_backslashes(cell: &mut String) {
     }
 }
 
-/// The name of a group that has handed in. Its path has the group's id, which can equal anybody's participant number.
-/// The worksheet of such an assignment has a column of groups between the names and the grades.
-pub(super) fn find_group<'a>(
+/// The members of each group that has handed in, or `None` if the students work alone. `owners` are the names and
+/// numbers in the download. A group's number is its ID, which can equal anybody's participant number, so groups are
+/// found by their names in a column between the students' names and the grades.
+pub(super) fn find_groups(
     sheet: &Sheet,
     grade_column: usize,
     assignment: &Assignment,
-    paths: &[PlatformPath<'a>],
-) -> Option<&'a str> {
+    owners: &BTreeSet<(&str, u64)>,
+) -> Option<BTreeMap<String, Vec<u64>>> {
     let plain = |name: &str| name.nfkd().filter(|c| c.is_alphanumeric()).collect::<String>();
-    let cells = sheet.rows.iter().flat_map(|row| row.cells[..grade_column].iter().skip(NAME + 1));
-    let groups: BTreeSet<String> = cells.map(|cell| plain(cell)).filter(|name| !name.is_empty()).collect();
-    paths.iter().find_map(|path| {
-        let name = path.student_name.filter(|name| groups.contains(&plain(name)))?;
-        // Another column, such as that of the markers, may have a student's name.
-        let student = assignment.students.get(&path.number()?);
-        let is_student = student.is_some_and(|student| plain(&sheet.rows[student.row].cells[NAME]) == plain(name));
-        (!is_student).then_some(name)
-    })
+    let cell = |student: &Student, column: usize| plain(&sheet.rows[student.row].cells[column]);
+    // Another column, such as that of the markers, may have a student's name.
+    let is_student = |(name, number): &&(&str, u64)| {
+        assignment.students.get(number).is_some_and(|student| cell(student, NAME) == plain(name))
+    };
+    let others = BTreeSet::from_iter(owners.iter().filter(|one| !is_student(one)).map(|(name, _)| plain(name)));
+    let found_in = |column: usize| {
+        let names = BTreeSet::from_iter(cells(sheet, column).map(plain).filter(|name| !name.is_empty()));
+        names.intersection(&others).count()
+    };
+    let column =
+        (NAME + 1..grade_column).rev().filter(|column| found_in(*column) > 0).max_by_key(|one| found_in(*one))?;
+
+    let mut by_name: BTreeMap<String, BTreeMap<&str, Vec<u64>>> = BTreeMap::new();
+    for student in assignment.students.values() {
+        let group = sheet.rows[student.row].cells[column].trim();
+        by_name.entry(plain(group)).or_default().entry(group).or_default().push(student.number);
+    }
+    // Moodle leaves some signs out of a path. If only those tell two groups apart, the name must match exactly.
+    let members = |name: &str| {
+        let alike = by_name.get(&plain(name))?;
+        let is_unique = alike.len() == 1 && !plain(name).is_empty();
+        let has_namesake = owners.range((name, 0)..=(name, u64::MAX)).count() > 1;
+        alike.get(name).or(alike.values().next().filter(|_| is_unique)).filter(|_| !has_namesake).cloned()
+    };
+    Some(owners.iter().filter_map(|(name, _)| Some(((*name).to_owned(), members(name)?))).collect())
 }

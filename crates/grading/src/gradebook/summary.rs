@@ -37,7 +37,7 @@ pub struct Note {
 
 impl Summary {
     pub(super) fn of(assignment: &Assignment, outcomes: &[Outcome<'_>]) -> Summary {
-        let mut summary = Summary { maximum: assignment.maximum, ..Summary::default() };
+        let mut summary = Summary { maximum: assignment.scaling.maximum, ..Summary::default() };
         for outcome in outcomes {
             let subject = outcome.student.map_or_else(|| outcome.hand_in.file.clone(), |student| student.label());
             let note = |detail| Note { subject, detail };
@@ -47,12 +47,13 @@ impl Summary {
                     let change = outcome.points().zip(outcome.replaced());
                     summary.replaced.extend(change.map(|(new, old)| note(format!("{} replaces {old}", rounded(new)))));
                 }
+                Err(_) if !outcome.lacks_grade() && !outcome.is_kept() => {}
                 Err(why) if outcome.student.is_none() => summary.without_row.push(note(why.to_string())),
                 Err(why) if outcome.lacks_grade() => summary.not_filled.push(note(why.to_string())),
                 Err(why) => summary.kept.push(note(why.to_string())),
             }
         }
-        let present: BTreeSet<u64> = outcomes.iter().filter_map(|outcome| outcome.hand_in.number).collect();
+        let present: BTreeSet<u64> = outcomes.iter().filter_map(|outcome| Some(outcome.student?.number)).collect();
         let mut absent: Vec<_> = assignment.students.values().filter(|one| !present.contains(&one.number)).collect();
         absent.sort_by_key(|student| student.row);
         Summary { without_hand_in: absent.iter().map(|student| student.label()).collect(), ..summary }

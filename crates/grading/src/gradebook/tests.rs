@@ -1,7 +1,8 @@
 //! Gradebooks as texts, and what they become.
 
 use super::*;
-use crate::grades::hand_in::{Gap, HandIn, OwnGrades, Score};
+use crate::grades::hand_in::{Gap, HandIn, Score};
+use crate::grades::memory::Memory;
 use crate::grades::table::{Row, Table};
 use crate::projects::causes::{Cause, Diagnosis, Loss};
 use crate::projects::graded::Withheld;
@@ -11,14 +12,18 @@ const GERMAN: &str = "ID;Vollständiger Name;Institution;Abteilung;Status;Bewert
 const CANVAS: &str = "Student,ID,Section,Median (7),\"Sort, fast (8)\",Final Score\n\
                       ,,,Manual Posting,,\n    Points Possible,,,12.00,\"1,000.00\",(read only)\n";
 
-const SCALE: Policy = Policy { scales: true, keeps_grades: false };
+const UNSCALED: Policy =
+    Policy { scales: Some(false), keeps_grades: false, updates_grades: None, ignores_times: false };
+const SCALE: Policy = Policy { scales: Some(true), ..UNSCALED };
+const KEEP: Policy = Policy { keeps_grades: true, ..UNSCALED };
 
 fn options<'a>(path: &str, name: Option<&'a str>) -> Options<'a> {
     Options {
         layout: crate::download::platforms::of_download([path].into_iter()).unwrap(),
         column: ColumnChoice { name, problem: "median" },
         problem_points: Points::try_from(12.0).ok(),
-        policy: Policy::default(),
+        policy: UNSCALED,
+        scaling: None,
     }
 }
 
@@ -51,18 +56,20 @@ fn hand_in(name: Option<&str>, points: f64) -> HandIn {
     HandIn { users: [student.clone()].into(), student, name: name.map(str::to_owned), best, ..HandIn::default() }
 }
 
-/// The new grades, and the lines for the teacher: those of the table, then the others. All other cells must stay.
+/// The new grades, and the lines for the teacher: those of the table, then the others. The other cells must stay.
 fn fill(gradebook: &Gradebook, hand_ins: impl IntoIterator<Item = (u64, HandIn)>) -> (Vec<String>, Vec<String>) {
     let numbered = hand_ins.into_iter().map(|(number, one)| HandIn { number: Some(number), ..one });
-    let outcomes = Vec::from_iter(numbered.map(|one| Outcome::decide(one, Some(&gradebook.assignment))));
-    let column = gradebook.columns.grade;
+    let outcomes = Outcome::all_of(&Vec::from_iter(numbered), Some(&gradebook.assignment), None);
+    let unfilled = Sheet::read(gradebook.fill(&[]).as_bytes()).unwrap();
+    let column = unfilled.header.iter().position(|name| *name == gradebook.sheet.header[gradebook.columns.grade]);
+    let column = column.unwrap();
     let mut sheet = Sheet::read(gradebook.fill(&outcomes).as_bytes()).unwrap();
     let mut grades = Vec::new();
     for row in gradebook.assignment.students.values().map(|student| student.row) {
-        let old = gradebook.sheet.rows[row].cells[column].clone();
+        let old = gradebook.sheet.rows[row].cells[gradebook.columns.grade].clone();
         grades.push(std::mem::replace(&mut sheet.rows[row].cells[column], old));
     }
-    assert_eq!(sheet.to_csv(), gradebook.sheet.to_csv());
+    assert_eq!(sheet.to_csv(), unfilled.to_csv());
     let table = Table::of(&Vec::from_iter(outcomes.iter().map(Row::of)));
     (grades, table.rows.iter().map(|row| row.join("|")).chain(gradebook.summary(&outcomes).lines()).collect())
 }
@@ -93,7 +100,7 @@ fn a_row_gets_the_grade_of_its_number() {
 #[test]
 fn a_doubtful_cell_stays() {
     let gradebook = moodle(&format!("{ENGLISH}\nParticipant 1,Ann A Lee,-,2,12,Yes,")).unwrap();
-    let with_gap = |score| HandIn { gap: Some(Gap::Skipped(String::new())), ..hand_in(None, score) };
+    let with_gap = |score| HandIn { gap: Some(Gap::Skipped("was skipped".to_owned())), ..hand_in(None, score) };
     for (hand_in, why) in [
         (hand_in(Some("Team A"), 5.0), "is from Team A"),
         (hand_in(None, 12.000001), "exceeds the maximum"),
@@ -113,17 +120,23 @@ fn a_doubtful_cell_stays() {
 fn a_group_is_told_by_its_column() {
     let text = "ID,Name,Status,Gruppe,Bewerter,Bewertung,Bestwertung,Änderbar\n\
                 Teilnehmer/in1,Ann Lee,-,Lee & Wu,Bob Lee,,12,Ja\n\
-                Teilnehmer/in2,Bob Lee,-,Bob Lee,,,12,Ja";
-    let gradebook = moodle(text).unwrap();
-    for (start, group) in [
-        ("Lee  Wu_1", Some("Lee  Wu")),
-        ("Lee  Wu_9", Some("Lee  Wu")),
-        ("Bob Lee_1", Some("Bob Lee")),
-        ("Bob Lee_2", None),
-        ("Lee  Wu-Ann Lee_1", None),
+                Teilnehmer/in2,Bob Lee,-,Bob Lee,,,12,Ja\n\
+                Teilnehmer/in3,Cy Wu,-,Lee & Wu,,,12,Ja\n\
+                Teilnehmer/in4,Di Oz,-,A1,,,12,Ja\n\
+                Teilnehmer/in5,Ed Po,-,A/1,,,12,Ja";
+    for (owners, expected) in [
+        (vec![("Lee  Wu", 2)], ["6", "", "6", "", ""]),
+        (vec![("Bob Lee", 1)], ["", "6", "", "", ""]),
+        (vec![("Bob Lee", 2)], ["", "6", "", "", ""]),
+        (vec![("Lee  Wu-Ann Lee", 1)], ["6", "", "", "", ""]),
+        // A group that has been renamed doesn't get the row with its number.
+        (vec![("Lee  Wu", 9), ("Oz Team", 4)], ["6", "", "6", "", ""]),
+        (vec![("A1", 7), ("A1", 8)], [""; 5]),
     ] {
-        let path = format!("{start}_assignsubmission_file/a.py");
-        assert_eq!(gradebook.find_group(&[Platform::Moodle.recognise(&path).unwrap()]), group, "{start}");
+        let mut gradebook = moodle(text).unwrap();
+        assert!(gradebook.match_owners(owners.iter().map(|(name, number)| (Some(*name), *number))), "{owners:?}");
+        let hand_ins = owners.iter().map(|(name, number)| (*number, hand_in(Some(name), 6.0)));
+        assert_eq!(fill(&gradebook, hand_ins).0, expected, "{owners:?}");
     }
 }
 
@@ -136,7 +149,7 @@ fn moodle_is_read_in_any_language() {
         (format!("{ENGLISH}\nParticipant 1,Ann Lee,-,,\"12,00\",Yes,"), "Team 3-Ann Lee", "7.5"),
     ] {
         let gradebook = moodle(&text).unwrap();
-        assert_eq!(gradebook.assignment.maximum.to_string(), "12");
+        assert_eq!(gradebook.assignment.scaling.maximum.to_string(), "12");
         assert_eq!(fill(&gradebook, [(1, hand_in(Some(name), 7.5))]).0, [grade], "{text}");
     }
 }
@@ -151,7 +164,7 @@ fn an_unclear_column_is_chosen_by_name() {
     let text = format!("{CANVAS}Ann,1,A,,,0");
     for (name, column, maximum) in [(None, 3, 12.0), (Some("Sort, fast"), 4, 1000.0), (Some("Median (7)"), 3, 12.0)] {
         let Gradebook { assignment, columns, .. } = canvas(&text, name).unwrap();
-        assert_eq!((columns.grade, f64::from(assignment.maximum)), (column, maximum));
+        assert_eq!((columns.grade, f64::from(assignment.scaling.maximum)), (column, maximum));
     }
 }
 
@@ -167,10 +180,16 @@ fn canvas_keeps_an_excused_student() {
 }
 
 #[test]
-fn another_maximum_is_named() {
+fn another_maximum_needs_an_answer() {
+    assert!(
+        only_ann(",100,Yes", Policy::default())
+            .err()
+            .unwrap()
+            .contains("12 points but the assignment's maximum is 100")
+    );
     let gradebook = moodle(&format!("{ENGLISH}\nParticipant 1,Ann,-,,100.00,Yes,")).unwrap();
     let (grades, lines) = fill(&gradebook, [(1, hand_in(None, 12.0))]);
-    assert!(grades == ["12"] && lines[1].contains("maximum is 100. To convert the grades, use --scale"), "{lines:?}");
+    assert!(grades == ["12"] && lines.len() == 1, "{lines:?}");
     let gradebook = Gradebook { problem_points: None, ..gradebook };
     for (is_solved, grade) in [(true, "100"), (false, "0")] {
         let best = Some(Score { points: None, is_solved, max_points: None });
@@ -214,9 +233,7 @@ fn points_are_scaled() {
 }
 
 #[test]
-fn a_low_maximum_is_refused() {
-    assert!(only_ann(",8,Yes", Policy::default()).is_ok());
-    assert!(only_ann(",7.99,Yes", Policy::default()).err().unwrap().contains("Use --scale"));
+fn a_maximum_of_zero_is_rejected() {
     assert!(only_ann("2,0,Yes", SCALE).err().unwrap().contains("maximum is 0"));
 }
 
@@ -225,35 +242,41 @@ fn kept_and_locked_grades_stay() {
     for (cells, keeps_grades, grade, line) in [
         (",12,Yes", true, "6", "Ann|6"),
         ("6.00,12,Yes", true, "6.00", "Ann|6"),
-        ("0.00,12,Yes", true, "0.00", "Ann|kept|the grade 0 is kept; the program earns 6"),
+        ("0.00,12,Yes", true, "0.00", "Ann|0|the grade 0 is kept; the program earns 6"),
         ("6,12,No", false, "6", "Ann|6"),
         (",12,No", true, "", "Ann|none|the grade is locked"),
         ("5,12,No", false, "5", "Ann|none|the grade is locked"),
     ] {
-        let gradebook = only_ann(cells, Policy { keeps_grades, scales: false }).unwrap();
+        let gradebook = only_ann(cells, Policy { keeps_grades, ..UNSCALED }).unwrap();
         let (grades, lines) = fill(&gradebook, [(1, hand_in(Some("Ann"), 6.0))]);
         assert!(grades == [grade] && lines[0].starts_with(line), "{cells}: {grades:?} {lines:?}");
     }
 }
 
 #[test]
-fn only_a_grade_of_ours_is_replaced() {
-    let written = OwnGrades { written: vec![Points { millionths: 4_170_000 }], ..OwnGrades::default() };
-    let earlier = OwnGrades { earlier_scores: Vec::from_iter(hand_in(None, 3.0).best), ..OwnGrades::default() };
-    for (own_grades, cell, grade) in [
-        (&written, "4.17", "6"),
-        (&written, "4.2", "4.2"),
-        (&written, "EX", "EX"),
-        (&earlier, "3.00", "6"),
+fn only_our_last_grade_is_replaced() {
+    let mut written = Memory::default();
+    written.cell.written = Vec::from([12.0, 4.17].map(|points: f64| Points::try_from(points).unwrap()));
+    let scores = |all: &[f64]| all.iter().filter_map(|points| hand_in(None, *points).best).collect();
+    let one_score = Memory { earlier_scores: scores(&[3.0]), ..Memory::default() };
+    let two_scores = Memory { earlier_scores: scores(&[3.0, 9.0]), ..Memory::default() };
+    for (memory, cell, updates_grades, grade, remark) in [
+        (&written, "4.17", None, "6", "replaced"),
+        (&written, "4.17", Some(false), "6", "replaced"),
+        (&written, "4.2", Some(true), "4.2", "entered by hand: Ann (Participant 1)"),
+        (&written, "EX", None, "EX", "entered by hand"),
+        (&written, "12", None, "12", "you may have restored"),
+        (&written, "12", Some(true), "6", "replaced"),
+        (&written, "12", Some(false), "12", "entered by hand"),
+        (&one_score, "3.00", None, "6", "replaced"),
         // The earlier release may have scaled it.
-        (&earlier, "25.00", "6"),
-        (&earlier, "4.17", "4.17"),
+        (&one_score, "25.00", None, "6", "replaced"),
+        (&one_score, "4.17", None, "4.17", "entered by hand"),
+        (&two_scores, "3.00", None, "3.00", "you may have restored"),
     ] {
-        let gradebook = only_ann(&format!("{cell},100,Yes"), Policy { keeps_grades: true, scales: false }).unwrap();
-        let ann = HandIn { own_grades: own_grades.clone(), ..hand_in(Some("Ann"), 6.0) };
-        let (grades, lines) = fill(&gradebook, [(1, ann)]);
-        assert_eq!(grades, [grade]);
-        assert_eq!(lines.concat().contains("entered by hand: Ann (Participant 1)"), grade == cell, "{lines:?}");
+        let gradebook = only_ann(&format!("{cell},100,Yes"), Policy { updates_grades, ..KEEP }).unwrap();
+        let (grades, lines) = fill(&gradebook, [(1, HandIn { memory: memory.clone(), ..hand_in(Some("Ann"), 6.0) })]);
+        assert!(grades == [grade] && lines.concat().contains(remark), "{cell}, {updates_grades:?}: {lines:?}");
     }
 }
 
@@ -269,19 +292,29 @@ fn columns_are_found_in_any_language() {
     assert_eq!(lines(plain)[..2], ["Ann|0|Brouillon", "Bob|0|Remis"]);
     let lines = lines(with_workflow);
     assert_eq!(lines[..2], ["Ann|0|Brouillon|Oui", "Bob|0|Remis|Non"]);
-    assert!(lines[2].contains("delete the whole column \"Commentaires\"") && lines[3].contains("locked"), "{lines:?}");
+    assert!(lines[2].contains("locked"), "{lines:?}");
+    for text in [plain, with_workflow] {
+        let times =
+            Vec::from_iter(moodle(text).unwrap().assignment.students.into_values().map(|one| one.time.unwrap()));
+        assert_eq!(times, [if text == plain { "-" } else { "4 mars 2030 09:15" }, "-"]);
+    }
 }
 
 #[test]
-fn each_markers_comment_stays() {
+fn other_work_is_left_out() {
     let french = "Id,Nom,Statut,Note,Max,Modifiable,Remis,Texte,Noté,Commentaires,Évaluateur 1\n\
                   Participant 1,Ann,Remis,,12,Oui,-,=1,-,-1,-2";
-    assert!(moodle(french).unwrap().fill(&[]).ends_with(",'=1,-,-1,-2\r\n"));
+    assert!(moodle(french).unwrap().fill(&[]).ends_with(",'=1,-\r\n"));
+    let filled = canvas(&format!("{CANVAS}Ann,1,A,3,4,7"), Some("Sort, fast")).unwrap().fill(&[]);
+    assert!(
+        filled.contains("Student,ID,Section,\"Sort, fast (8)\"\r\n") && filled.ends_with("\nAnn,1,A,4\r\n"),
+        "{filled}"
+    );
 }
 
 #[test]
 fn a_name_is_no_formula() {
-    assert!(canvas(&format!("{CANVAS}=1+1,1,A,,-2,0"), None).unwrap().fill(&[]).ends_with("\n'=1+1,1,A,,-2,0\r\n"));
+    assert!(canvas(&format!("{CANVAS}=1+1,1,A,,-2,0"), None).unwrap().fill(&[]).ends_with("\n'=1+1,1,A,\r\n"));
     assert!(moodle(&format!("{ENGLISH}\nParticipant 1,-A1,-,,12,Yes,")).unwrap().fill(&[]).contains(",'-A1,-,"));
 }
 

@@ -4,20 +4,34 @@ use std::collections::BTreeMap;
 
 use judge_relay_judging::problem::scoring::Points;
 use unicode_normalization::UnicodeNormalization;
+use uuid::Uuid;
+
+use super::memory::TeacherGrade;
+use super::scaling::Scaling;
+
+const REMEMBERED_CHARS_MAX: usize = 100;
 
 pub struct Assignment {
-    pub maximum: Points,
+    pub scaling: Scaling,
     /// By their numbers.
     pub students: BTreeMap<u64, Student>,
+    /// The numbers of each group's members, by the group's name in the download. `None` if students work alone.
+    pub groups: Option<BTreeMap<String, Vec<u64>>>,
     pub policy: Policy,
+    /// The digest of the gradebook and the hand-ins, by which a repeated grading is recognized.
+    pub inputs: Uuid,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Policy {
     /// `--scale`
-    pub scales: bool,
-    /// `--keep-grades`: only an empty cell, or one with a grade of ours, gets a new grade.
+    pub scales: Option<bool>,
+    /// `--keep-grades`: only an empty cell, or one with our last grade, gets a new grade.
     pub keeps_grades: bool,
+    /// `--update-grades`: whether a cell with an earlier grade of ours gets a new one too.
+    pub updates_grades: Option<bool>,
+    /// `--ignore-times`
+    pub ignores_times: bool,
 }
 
 /// A row of the gradebook.
@@ -34,6 +48,8 @@ pub struct Student {
     /// Moodle's own words, which tell drafts and late work.
     pub status: Option<String>,
     pub lock: Lock,
+    /// Moodle's text for when the student last changed the hand-in.
+    pub time: Option<String>,
 }
 
 /// The grade that a student has so far.
@@ -77,6 +93,20 @@ impl Cell {
     pub fn has(&self, points: Points) -> bool {
         matches!(self, Cell::Points(own) if are_alike(*own, points))
     }
+
+    pub(super) fn as_teachers(&self) -> TeacherGrade {
+        TeacherGrade(match self {
+            Cell::Empty => String::new(),
+            Cell::Points(points) => points.to_string(),
+            Cell::Text(text) => remembered(text),
+        })
+    }
+}
+
+/// A cell's text as it's stored. The spaces within a time differ between programs.
+pub(crate) fn remembered(cell: &str) -> String {
+    let words = cell.split(|c: char| c.is_whitespace() || c.is_control()).filter(|word| !word.is_empty());
+    Vec::from_iter(words).join(" ").chars().take(REMEMBERED_CHARS_MAX).collect()
 }
 
 /// The platforms export two decimal places.

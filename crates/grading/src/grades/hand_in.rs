@@ -8,16 +8,18 @@ use serde::{Deserialize, Serialize};
 use unicode_normalization::char::is_combining_mark;
 use uuid::Uuid;
 
+use super::history::Held;
+use super::memory::Memory;
 use super::outcome::NoGrade;
 use crate::download::platforms::{Layout, PlatformPath};
 use crate::download::{Download, zips};
-use crate::hand_ins::skip::Skip;
+use crate::hand_ins::skip::{self, Skip};
 use crate::projects::causes::Diagnosis;
 use crate::projects::doubts::Doubt;
 use crate::projects::graded::{Graded, Withheld};
 
 /// The result of a program. The better one is the greater.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Score {
     /// `None` for a pass-fail problem.
     pub points: Option<Points>,
@@ -44,23 +46,18 @@ impl Score {
 /// Why a hand-in may deserve more than its best score.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, thiserror::Error)]
 pub enum Gap {
-    #[error("a file of the hand-in was skipped: {0}")]
+    #[error("{0}")]
     Skipped(String),
     #[error("a submission is parked or cancelled")]
     Unjudged,
     #[error("the grade may be too low: {0}")]
     Doubted(String),
+    /// The doubt is about a file that wasn't read.
+    #[error("the grade may be too low: {0}")]
+    Unread(String),
     /// Its other tries weren't submitted, and nothing looked for doubts.
     #[error("its submission was excluded or unjudged when it was graded; grade it again")]
     Unfinished,
-}
-
-/// The grades that a student's cell may have from us, rather than from the teacher.
-#[derive(Clone, Debug, Default)]
-pub struct OwnGrades {
-    pub written: Vec<Points>,
-    /// Earlier releases didn't record their grades, so any grade that follows from one of these is ours.
-    pub earlier_scores: Vec<Score>,
 }
 
 /// What has become of one student's files. A stored grading has its JSON, without what follows from the verdict.
@@ -102,8 +99,12 @@ pub struct HandIn {
     pub may_be_garbled: bool,
     /// Only Canvas marks this in a path.
     pub is_late: bool,
+    /// That of its files' contents. `None` if it was stored without one.
+    pub digest: Option<Uuid>,
     #[serde(skip)]
-    pub own_grades: OwnGrades,
+    pub held: Option<Held>,
+    #[serde(skip)]
+    pub memory: Memory,
 }
 
 impl HandIn {
@@ -111,6 +112,13 @@ impl HandIn {
     pub fn why_withheld(&self) -> Option<NoGrade> {
         let gap = self.gap.clone().filter(|_| !self.best.is_some_and(Score::is_perfect));
         self.withheld.map(NoGrade::Withheld).or(gap.map(NoGrade::Gap))
+    }
+
+    pub(super) fn reliable_score(&self) -> Result<Score, NoGrade> {
+        match self.why_withheld() {
+            Some(why) => Err(why),
+            None => self.best.ok_or(NoGrade::Excluded),
+        }
     }
 }
 
@@ -124,6 +132,8 @@ pub struct Run<'a> {
     pub graded: &'a [Graded],
     pub skipped: &'a [(PathBuf, Skip)],
     pub doubts: &'a [Doubt],
+    /// By user, with a path of the hand-in.
+    pub held: &'a BTreeMap<String, (PathBuf, Held)>,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -160,18 +170,27 @@ impl Run<'_> {
                 }
             }
         }
-        for (file, why) in self.skipped.iter().filter(|(_, why)| why.is_failure()) {
+        for (file, why) in skip::failures(self.skipped) {
             let user = self.owners.get(zips::on_disk(file));
             if let Some(hand_in) = self.owner(&mut all, file, user.map(String::as_str)) {
                 hand_in.user = hand_in.user.take().or(user.cloned());
-                hand_in.gap.get_or_insert_with(|| Gap::Skipped(self.download.shown(&why.to_string())));
+                hand_in.gap.get_or_insert_with(|| Gap::Skipped(self.download.shown(&why.remark(file))));
             }
         }
         for doubt in self.doubts {
             match self.owner(&mut all, &doubt.file, Some(&doubt.user)) {
-                Some(hand_in) if doubt.withholds_grade => _ = hand_in.gap.get_or_insert(Gap::Doubted(doubt.remark())),
+                Some(hand_in) if doubt.withholds_grade => {
+                    let gap = if doubt.is_about_unread_file { Gap::Unread } else { Gap::Doubted };
+                    hand_in.gap.get_or_insert(gap(doubt.remark()));
+                }
                 Some(hand_in) => hand_in.doubts.push(doubt.remark()),
                 None => {}
+            }
+        }
+        for (user, (file, held)) in self.held {
+            if let Some(hand_in) = self.owner(&mut all, file, Some(user)) {
+                hand_in.user = Some(user.clone());
+                hand_in.held = Some(held.clone());
             }
         }
         let mut hand_ins: Vec<HandIn> = all.into_values().collect();

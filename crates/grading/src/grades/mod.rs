@@ -3,9 +3,14 @@
 pub mod assignment;
 pub mod evidence;
 pub mod hand_in;
+pub mod history;
+pub mod memory;
 pub mod outcome;
 pub mod proof;
+pub mod question;
 pub mod remark;
+mod row_grade;
+pub mod scaling;
 pub mod statistics;
 pub mod table;
 pub mod warning;

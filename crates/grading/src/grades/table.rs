@@ -19,13 +19,15 @@ pub struct Row {
     pub grade: Option<Points>,
     /// Instead of the grade, for a pass-fail problem without a gradebook.
     pub solved: Option<bool>,
-    /// Whether the gradebook keeps another grade, which we didn't write.
+    /// Whether the teacher has entered another grade than ours. If that's a number, it's in `grade`.
     pub kept: bool,
     pub replaces: Option<Points>,
     pub status: Option<String>,
     pub can_be_changed: Option<String>,
     #[serde(rename = "remark", serialize_with = "serialize_as_text")]
     pub remarks: Vec<Remark>,
+    /// Unlike `user_id`, it's also set if nothing was submitted.
+    pub stored_user_id: Option<String>,
     #[serde(skip)]
     pub submission_id: Option<Uuid>,
     #[serde(skip)]
@@ -43,13 +45,12 @@ pub enum Need {
 
 impl Row {
     pub fn of(outcome: &Outcome<'_>) -> Row {
-        let Outcome { hand_in, student, grade } = outcome;
-        let is_named_by_path = hand_in.name.is_some() && !hand_in.users.is_empty() && !outcome.has_other_name();
+        let Outcome { hand_in, student, grade, .. } = outcome;
         let status = student.and_then(|student| student.status.clone());
         Row {
-            student: student.filter(|_| !is_named_by_path).map_or_else(|| hand_in.student.clone(), |row| row.label()),
+            student: outcome.label(),
             user_id: hand_in.users.first().cloned(),
-            grade: outcome.points(),
+            grade: outcome.points().or_else(|| outcome.teacher_grade()?.points()),
             solved: if let Ok(Grade::Solved(is_solved)) = grade { Some(*is_solved) } else { None },
             kept: outcome.is_kept(),
             replaces: outcome.replaced(),
@@ -59,6 +60,7 @@ impl Row {
                 _ => None,
             },
             remarks: Remark::all_of(outcome),
+            stored_user_id: hand_in.user.clone().filter(|_| hand_in.held.is_none()),
             submission_id: hand_in.submission_id,
             need: if outcome.lacks_grade() {
                 Need::Grade

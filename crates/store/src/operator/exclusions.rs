@@ -114,7 +114,8 @@ pub async fn was_changed(pool: &Pool, id: SubmissionId) -> StoreResult<bool> {
     Ok(statement.get_result(&mut pool.get().await?).await?)
 }
 
-async fn change_in(
+/// Like [`change`], within the caller's transaction.
+pub async fn change_in(
     connection: &mut AsyncPgConnection,
     ids: &[SubmissionId],
     asked: &ExclusionOrder<'_>,

@@ -52,6 +52,7 @@ pub async fn migrated_until(version: &str) -> TestDatabase {
 /// Puts back what only releases before 0.6.0 used, for a test that repeats or undoes one of their migrations.
 pub async fn restore_leftovers(client: &Client) {
     for down in [
+        include_str!("../../../../migrations/2027-01-09-090000_grading_memory/down.sql"),
         include_str!("../../../../migrations/2026-12-31-164542_submission_tag/down.sql"),
         include_str!("../../../../migrations/2026-12-31-164541_replica_columns/down.sql"),
         include_str!("../../../../migrations/2026-12-30-200400_controller_columns/down.sql"),
@@ -77,8 +78,10 @@ pub async fn undo_result_rules(client: &Client) {
 
 /// Migrates the rows that a test has stored since [`undo_result_rules`].
 pub async fn redo_result_rules(database: &TestDatabase) {
-    database.execute("delete from __diesel_schema_migrations where version like '2027010821200_'").await;
-    assert_eq!(migrations::run(&database.stores.database_url).await.unwrap().len(), 3);
+    database
+        .execute("delete from __diesel_schema_migrations where version between '20270108212001' and '20270109090000'")
+        .await;
+    assert_eq!(migrations::run(&database.stores.database_url).await.unwrap().len(), 4);
 }
 
 /// Lets a replica on this host look alive for ten minutes: at any time, one of its rows has a fresh heartbeat.

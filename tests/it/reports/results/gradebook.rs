@@ -139,7 +139,7 @@ pub(super) async fn moodle_gets_its_files_back(site: &TestApp<Processes>) {
     }
     let report = teacher.report(0, &MOODLE.replace("all.zip", "all"));
     assert_eq!(teacher.assignment.read("grades.csv"), sheet(["5", "\"2,5\"", "5", "0", "", "", "1"]));
-    assert_eq!((&report["gradebook"]["filled"], &report["hand_ins"][0]["user_id"]), (&json!(4), &json!("Ann Lee")));
+    assert_eq!((&report["gradebook"]["filled"], &report["hand_ins"][0]["user_id"]), (&json!(4), &json!("Ann Lee (3)")));
     assert!(teacher.feedback("Ann Lee B_4").contains("points: 0 of 5\n"));
 
     let next_week = format!("{}-2", teacher.assignment.course);

@@ -4,6 +4,7 @@ mod class;
 mod class_drivers;
 mod class_proof;
 mod class_verification;
+mod decisions;
 mod downloads;
 mod folder;
 mod gradebook;

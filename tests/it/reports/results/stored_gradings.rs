@@ -12,48 +12,54 @@ use crate::harness::problems::{upload_pairs, zip_of};
 use crate::harness::wait::until_equal;
 use crate::reports::sources::unpack;
 
-const GRADING: &str = "/v1/admin/problems/p/gradings";
-const WRONG: &str = "print(2) # // verdict: wa";
+pub(super) const GRADING: &str = "/v1/admin/problems/p/gradings";
+pub(super) const WRONG: &str = "print(2) # // verdict: wa";
+pub(super) const ACCEPTED_AGAIN: &str = "print(0 + 1) # // verdict: accepted";
 
-struct Teacher(TestApp<Processes>);
+pub(super) struct Teacher(pub TestApp<Processes>);
 
-fn worksheet(ann: &str, bob: &str) -> String {
+pub(super) fn worksheet(ann: &str, bob: &str) -> String {
     format!("Identifier,Full name,Grade,Maximum grade\nParticipant 1,Ann,{ann},10\nParticipant 2,Bob,{bob},10\n")
 }
 
 /// The cells of Ann and Bob in a report's gradebook.
-fn cells(report: &Value) -> Vec<String> {
+pub(super) fn cells(report: &Value) -> Vec<String> {
     let csv = report["grades_csv"].as_str().unwrap_or_else(|| panic!("{report}"));
     csv.lines().skip(1).map(|line| line.split(',').nth(2).unwrap().to_owned()).collect()
 }
 
 impl Teacher {
     /// Ann and Bob have solved the problem, and their cells have received 10.
-    async fn new() -> Teacher {
+    pub async fn new() -> Teacher {
         let teacher = Teacher(site(&[]).await);
         let report = teacher.grade(&[("Ann_1", "a.py", ACCEPTED), ("Bob_2", "a.py", ACCEPTED)], "", "").await;
         assert_eq!(cells(&report), ["10", "10"]);
         teacher
     }
 
-    async fn grade(&self, files: &[(&str, &str, &str)], ann: &str, bob: &str) -> Value {
-        let files =
-            files.iter().map(|(student, name, text)| (format!("{student}_assignsubmission_file/{name}"), *text));
-        let (zip, sheet) = (zip_of(&Vec::from_iter(files)), worksheet(ann, bob));
-        let form = [("hand_ins", &zip[..]), ("gradebook", sheet.as_bytes())];
-        last_event(&self.0, "p/gradings?course_id=c", &form).await["report"].take()
+    pub async fn grade(&self, files: &[(&str, &str, &str)], ann: &str, bob: &str) -> Value {
+        self.grade_with("", files, &worksheet(ann, bob)).await["report"].take()
     }
 
-    async fn stored(&self) -> Value {
+    /// Returns the last event.
+    pub async fn grade_with(&self, query: &str, files: &[(&str, &str, &str)], sheet: &str) -> Value {
+        let files =
+            files.iter().map(|(student, name, text)| (format!("{student}_assignsubmission_file/{name}"), *text));
+        let zip = zip_of(&Vec::from_iter(files));
+        let form = [("hand_ins", &zip[..]), ("gradebook", sheet.as_bytes())];
+        last_event(&self.0, &format!("p/gradings?course_id=c{query}"), &form).await
+    }
+
+    pub async fn stored(&self) -> Value {
         self.0.read(&format!("{GRADING}/report?course_id=c"), "operator").await
     }
 
-    async fn fill(&self, query: &str, sheet: &str) -> Answer {
+    pub async fn fill(&self, query: &str, sheet: &str) -> Answer {
         self.0.send("POST", &format!("{GRADING}/gradebook?course_id=c{query}"), "operator", &[], sheet).await
     }
 
     /// Ann's cell in the results, and her exported program.
-    async fn ann(&self) -> (Value, Option<String>) {
+    pub async fn ann(&self) -> (Value, Option<String>) {
         let results = self.0.read("/v1/results?course_id=c&user_id=Ann", "operator").await;
         let cell = results["items"][0]["cells"]["p"].clone();
         let folder = tempfile::tempdir().unwrap();
@@ -76,12 +82,14 @@ async fn a_worse_hand_in_replaces_the_earlier_one_everywhere() {
     let stored = teacher.stored().await;
     assert_eq!(stored["hand_ins"][0]["remarks"], report["hand_ins"][0]["remarks"]);
     let feedback = teacher.0.print(&["gradings", "show", "p", "--course", "c", "--user", "Ann"]);
-    assert!(feedback.starts_with("Feedback for Ann\nsolved: no\n"), "{feedback}");
+    assert!(feedback.starts_with("Feedback for Ann\npoints: 0 of 10\n"), "{feedback}");
     assert_eq!(stored["feedback"]["Ann"].as_str().unwrap().trim_end(), feedback.trim_end());
     let list = teacher.0.read("/v1/admin/gradings?course_id=c", "operator").await;
     assert_eq!(json!([list["items"][0]["problem_id"], list["items"][0]["hand_ins"]]), json!(["p", 2]));
 
-    teacher.0.print(&["gradings", "delete", "p", "--course", "c"]);
+    let preview = teacher.0.command(&["gradings", "delete", "p", "--course", "c"]).output().unwrap();
+    assert_eq!((preview.status.code(), &teacher.stored().await), (Some(1), &stored));
+    teacher.0.print(&["gradings", "delete", "p", "--course", "c", "--confirm"]);
     teacher.0.get(&format!("{GRADING}/report?course_id=c"), "operator").await.problem(404);
     let (cell, exported) = teacher.ann().await;
     assert_eq!(json!([cell["solved"], exported]), json!([true, ACCEPTED]));
@@ -102,7 +110,7 @@ async fn a_withheld_grade_is_marked_in_the_results() {
         json!([false, report["hand_ins"][0]["remark"]])
     );
 
-    teacher.grade(&[("Ann_1", "a.py", ACCEPTED)], "", "").await;
+    teacher.grade(&[("Ann_1", "a.py", ACCEPTED_AGAIN)], "", "").await;
     let (cell, _) = teacher.ann().await;
     assert_eq!(json!([cell["solved"], cell["withheld"]]), json!([true, false]));
 }
@@ -118,7 +126,7 @@ async fn a_grade_by_hand_is_only_overwritten_on_request() {
     assert_eq!(cells(&teacher.fill("&keep_grades=false", &worksheet("8", "0")).await.json()), ["0", "10"]);
 
     // A grade that was written from the stored grading is ours too.
-    assert_eq!(cells(&teacher.grade(&[("Ann_1", "a.py", ACCEPTED)], "0", "10").await), ["10", "10"]);
+    assert_eq!(cells(&teacher.grade(&[("Ann_1", "a.py", ACCEPTED_AGAIN)], "0", "10").await), ["10", "10"]);
     let of_other_assignment = worksheet("", "").replace("Participant ", "Participant 5");
     assert_eq!(teacher.fill("", &of_other_assignment).await.paths(), ["$"]);
 }
@@ -127,7 +135,7 @@ async fn a_grade_by_hand_is_only_overwritten_on_request() {
 async fn a_grade_by_hand_stays_hers_although_the_program_once_earned_it() {
     let teacher = Teacher::new().await;
     assert_eq!(cells(&teacher.grade(&[("Ann_1", "a.py", WRONG)], "0", "10").await), ["0", "10"]);
-    assert_eq!(cells(&teacher.grade(&[("Ann_1", "a.py", ACCEPTED)], "0", "10").await), ["0", "10"]);
+    assert_eq!(cells(&teacher.grade(&[("Ann_1", "a.py", ACCEPTED_AGAIN)], "0", "10").await), ["0", "10"]);
 }
 
 /// A grading doesn't look for another program in an excluded hand-in, so only a perfect one is sure of its grade.

@@ -13,7 +13,7 @@ use judge_relay_grading::hand_ins::pattern::Pattern;
 use judge_relay_grading_operations::{Answers, GradebookFile, Limits, Options, Origin};
 use judge_relay_judging::encoding::Encoding;
 use judge_relay_operations::delivery::submissions::from_file::{Template, parse_option};
-use judge_relay_operations::problems;
+use judge_relay_operations::{InvalidField, OperationError, problems};
 use serde_json::Value;
 use tokio::runtime::Handle;
 
@@ -49,11 +49,13 @@ query! {
         /// The gradebook column to write the grades to. For Canvas, the default is the column with the same name as the
         /// problem
         column: Option<String> = verbatim(),
-        /// Scale the problem's points to the assignment's maximum in the gradebook
+        /// Whether a name that's stored with another Moodle participant number is the same student, as in a resit
+        same_students: Option<bool> = boolean(),
+        /// Whether a hand-in that a later one has replaced takes its place again
+        replace_hand_ins: Option<bool> = boolean(),
+        /// Confirm that the notebooks and archives that weren't read aren't the students' programs
         #[param(value_type = Option<bool>)]
-        scale: bool = flag(),
-        /// Keep the grades in the gradebook that were entered by hand. Defaults to true
-        keep_grades: Option<bool> = boolean(),
+        ignore_unread_files: bool = flag(),
         /// Confirm that the problem is right although it isn't proven, which releases the withheld grades
         #[param(value_type = Option<bool>)]
         write_zeros: bool = flag(),
@@ -66,6 +68,46 @@ query! {
         /// Language options, such as `version=c++20,o2=false`
         #[param(value_type = Option<String>)]
         options: Option<Vec<(String, Value)>> = parsed("must be like version=c++20,o2=false", parse_options),
+    }
+}
+
+query! {
+    /// Which grades go into a gradebook.
+    pub struct PolicyQuery {
+        /// Whether to scale the problem's points to the assignment's maximum. Required if the two differ, unless the
+        /// stored grading remembers your choice
+        scale: Option<bool> = boolean(),
+        /// Keep the grades in the gradebook that were entered by hand. Defaults to true
+        keep_grades: Option<bool> = boolean(),
+        /// Whether to update the cells that contain an earlier grade of ours, rather than the last one
+        update_grades: Option<bool> = boolean(),
+        /// Confirm that the students whose submission times have changed still have the same work
+        #[param(value_type = Option<bool>)]
+        ignore_times: bool = flag(),
+    }
+}
+
+impl PolicyQuery {
+    fn policy(&self) -> Policy {
+        Policy {
+            scales: self.scale,
+            keeps_grades: self.keep_grades.unwrap_or(true),
+            updates_grades: self.update_grades,
+            ignores_times: self.ignore_times,
+        }
+    }
+}
+
+/// Names a missing answer by its query parameter.
+fn rejection(error: OperationError) -> ApiError {
+    let renamed = |field: InvalidField| match field.path.strip_prefix("$.") {
+        Some(name @ ("scale" | "outer_folder")) => problem(name, field.rule.as_str()),
+        _ => field,
+    };
+    match error {
+        OperationError::NotNow(why) => ApiError::Invalid(vec![InvalidField::new("$", why)]),
+        OperationError::Invalid(fields) => ApiError::Invalid(fields.into_iter().map(renamed).collect()),
+        other => other.into(),
     }
 }
 
@@ -102,7 +144,7 @@ query! {
 pub async fn grade(
     call: Call<Operate>,
     id: web::Path<String>,
-    query: QueryString<GradingQuery>,
+    query: QueryString<(GradingQuery, PolicyQuery)>,
     mut body: web::Payload,
 ) -> Reply {
     let grading = match receive(&call, id.into_inner(), &query, &mut body).await {
@@ -123,10 +165,10 @@ pub async fn grade(
 async fn receive(
     call: &Call<Operate>,
     problem_id: String,
-    query: &QueryString<GradingQuery>,
+    query: &QueryString<(GradingQuery, PolicyQuery)>,
     body: &mut web::Payload,
 ) -> Result<Grading, ApiError> {
-    let query = query.read()?;
+    let (query, policy) = query.read()?;
     // The report reads the results of this scope, and those of a whole tenant may be huge.
     if query.course_id.is_none() && query.contest_id.is_none() {
         return Err(ApiError::Invalid(vec![problem("course_id", "is required, unless a contest is given")]));
@@ -138,7 +180,7 @@ async fn receive(
     let limits = Limits::of_replica(call.api.access.upload_bytes);
     let read = move || {
         let GradingForm { hand_ins, gradebook } = Handle::current().block_on(form::read(body, boundary))?;
-        Ok(Grading { hand_ins, options: options(problem_id, query, gradebook, limits)?, slot })
+        Ok(Grading { hand_ins, options: options(problem_id, query, policy.policy(), gradebook, limits)?, slot })
     };
     web::block(read).await.map_err(|_| ApiError::Internal)?
 }
@@ -146,11 +188,12 @@ async fn receive(
 fn options(
     problem_id: String,
     query: GradingQuery,
+    policy: Policy,
     gradebook: Option<Vec<u8>>,
     limits: Limits,
 ) -> Result<Options, ApiError> {
     let invalid = |name, rule| ApiError::Invalid(vec![problem(name, rule)]);
-    for (name, is_given) in [("scale", query.scale), ("column", query.column.is_some())] {
+    for (name, is_given) in [("scale", policy.scales == Some(true)), ("column", query.column.is_some())] {
         if is_given && gradebook.is_none() {
             return Err(invalid(name, "needs a gradebook; add the file, or leave this out".to_owned()));
         }
@@ -168,8 +211,13 @@ fn options(
         encoding: query.encoding,
         gradebook: gradebook.map(|content| GradebookFile { name: "gradebook.csv".into(), content }),
         column: query.column,
-        policy: Policy { scales: query.scale, keeps_grades: query.keep_grades.unwrap_or(true) },
-        answers: Answers { outer_folder: query.outer_folder },
+        policy,
+        answers: Answers {
+            outer_folder: query.outer_folder,
+            same_students: query.same_students,
+            replaces_hand_ins: query.replace_hand_ins,
+            ignores_unread_files: query.ignore_unread_files,
+        },
         confirms: query.write_zeros,
         rejudges: query.rejudge,
         with_feedback: true,

@@ -4,6 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use judge_relay_grading::feedback::{self, FeedbackFile};
 use judge_relay_grading::grades::evidence::Unchecked;
+use judge_relay_grading::grades::question::GradingQuestion;
 use judge_relay_grading::grades::statistics::Statistics;
 use judge_relay_grading::grades::table::{Need, Row};
 use judge_relay_grading::grades::warning::Warning;
@@ -40,13 +41,15 @@ pub struct GradingReport {
     unproven: bool,
     /// Those that need the teacher come first.
     hand_ins: Vec<GradedHandIn>,
+    /// The decisions that some grades are waiting for.
+    questions: Vec<GradingQuestion>,
     /// What the teacher should know before the files go to the platform. Those about the problem come first.
     warnings: Vec<String>,
     /// Lines about skipped files, and about grades that may be too low.
     notes: Vec<String>,
     /// The students in the gradebook who have handed in nothing.
     without_hand_in: Vec<String>,
-    /// Up to 1,000 submissions that count in the course's results, but not for these grades.
+    /// Up to 1,000 submissions that count in the course's results, but aren't hand-ins of the stored grading.
     other_submissions: Vec<OtherSubmission>,
     /// The gradebook's column that has the grades.
     column: Option<String>,
@@ -72,6 +75,8 @@ pub struct GradedHandIn {
     student: String,
     /// Null if nothing was submitted.
     user_id: Option<String>,
+    /// The user whose hand-in is stored, even if nothing was submitted.
+    stored_user_id: Option<String>,
     /// The submission that gives the grade.
     submission_id: Option<Uuid>,
     /// Whether it lacks a grade, or may deserve a better one.
@@ -80,7 +85,7 @@ pub struct GradedHandIn {
     grade: Option<f64>,
     /// Instead of the grade, for a problem without points and without a gradebook.
     solved: Option<bool>,
-    /// Whether the gradebook keeps another grade, which was entered by hand.
+    /// Whether the teacher has entered another grade by hand. If that's a number, it's in `grade`.
     kept: bool,
     /// The other grade that the gradebook had.
     replaces: Option<f64>,
@@ -133,6 +138,7 @@ impl GradingReport {
             outdated,
             unproven: is_unproven(&report.warnings),
             hand_ins: report.hand_ins.into_iter().map(GradedHandIn::of).collect(),
+            questions: report.questions,
             warnings,
             notes,
             without_hand_in: summary.without_hand_in,
@@ -157,6 +163,7 @@ impl GradedHandIn {
             remarks: row.remarks.iter().map(ToString::to_string).collect(),
             student: row.student,
             user_id: row.user_id,
+            stored_user_id: row.stored_user_id,
             submission_id: row.submission_id,
             needs_teacher: row.need != Need::Nothing,
             grade: row.grade.map(f64::from),

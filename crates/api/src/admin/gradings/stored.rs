@@ -1,12 +1,14 @@
-//! Lists, reads and deletes stored gradings.
+//! Lists, reads, rejudges and deletes stored gradings.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Seek};
+use std::time::Duration;
 
 use actix_web::{HttpResponse, web};
 use chrono::{DateTime, Utc};
 use judge_relay_grading::download::platforms::Platform;
 use judge_relay_grading::grades::assignment::Policy;
+use judge_relay_grading::grades::question::GradingQuestion;
 use judge_relay_grading::grades::statistics::Statistics;
 use judge_relay_grading::grades::table::Need;
 use judge_relay_grading_operations::stored::{
@@ -14,18 +16,22 @@ use judge_relay_grading_operations::stored::{
 };
 use judge_relay_grading_operations::{DoubtedCase, GradebookFile, GradedProblem, Limits, table_as_csv};
 use judge_relay_judging::encoding::Encoding;
+use judge_relay_operations::InvalidField;
 use judge_relay_operations::problems::upload::on_thread;
-use judge_relay_operations::{InvalidField, OperationError};
 use serde::Serialize;
 use tokio::runtime::Handle;
+use tokio::time::timeout;
 use utoipa::ToSchema;
 
 use super::form::GRADEBOOK_BYTES_MAX;
 use super::report::{GradedHandIn, ProblemWarning, feedback_zip, is_unproven};
+use super::{PolicyQuery, rejection};
 use crate::call::{Call, Operate, ReadStatus, Reply};
 use crate::limits::party;
-use crate::query::{QueryString, query};
+use crate::query::{QueryString, problem, query};
 use crate::{ApiError, Permission, spooled_body};
+
+const REJUDGE_BEGINS_WITHIN: Duration = Duration::from_secs(50);
 
 query! {
     /// Which gradings to list.
@@ -56,11 +62,14 @@ query! {
         /// The gradebook column to write the grades to. For Canvas, the default is the column with the same name as the
         /// problem
         column: Option<String> = verbatim(),
-        /// Scale the problem's points to the assignment's maximum in the gradebook
-        #[param(value_type = Option<bool>)]
-        scale: bool = flag(),
-        /// Keep the grades that were entered by hand. Defaults to true
-        keep_grades: Option<bool> = boolean(),
+    }
+}
+
+query! {
+    /// Which student of a grading is meant.
+    pub struct StudentQuery {
+        /// Required: the `stored_user_id` of the student's hand-in
+        user_id: Option<String> = id(),
     }
 }
 
@@ -92,6 +101,10 @@ pub struct StoredGradingReport {
     unproven: bool,
     /// Those that need the teacher come first.
     hand_ins: Vec<GradedHandIn>,
+    /// The number of hand-ins that are waiting for a verdict, as they are during a rejudge.
+    pending: usize,
+    /// The decisions that some grades in the gradebook are waiting for.
+    questions: Vec<GradingQuestion>,
     /// The text of each student's feedback, keyed by user ID.
     feedback: BTreeMap<String, String>,
     /// What the teacher should know before the gradebook goes to the platform. Those about the problem come first.
@@ -149,6 +162,26 @@ pub async fn confirm_grading(call: Call<Operate>, id: web::Path<String>, query: 
     respond(&call, key(id, query.read()?), Task::Confirm).await
 }
 
+/// Rejudges the problem's outdated submissions in a stored grading's course or contest, without the download.
+///
+/// Verdicts that were kept aren't rejudged. The response doesn't wait for the new verdicts, so read the grading until
+/// `pending` is 0.
+#[utoipa::path(
+    post, path = "/v1/admin/problems/{problem_id}/gradings/rejudge", tag = "operators",
+    params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
+    responses(
+        (status = 200, description = "The grading", body = StoredGradingReport),
+        (status = 404, description = "The problem hasn't been graded in this course or contest"),
+        (status = 422, description = "The grading has neither a course nor a contest"),
+        (status = 503,
+            description = "PostgreSQL is unavailable, too many gradings are in progress, or the rejudge is held up. \
+                Retry after the `Retry-After` delay"),
+    ),
+)]
+pub async fn rejudge_grading(call: Call<Operate>, id: web::Path<String>, query: QueryString<GradingScope>) -> Reply {
+    respond(&call, key(id, query.read()?), Task::Rejudge).await
+}
+
 /// A CSV file. It's sent as bytes, because it isn't necessarily UTF-8.
 #[derive(ToSchema)]
 #[schema(value_type = String, format = Binary)]
@@ -177,11 +210,11 @@ struct GradebookBytes(Vec<u8>);
 pub async fn fill_gradebook(
     call: Call<Operate>,
     id: web::Path<String>,
-    query: QueryString<(GradingScope, FillingQuery)>,
+    query: QueryString<(GradingScope, (FillingQuery, PolicyQuery))>,
     body: web::Payload,
 ) -> Reply {
-    let (scope, filling) = query.read()?;
-    respond(&call, key(id, scope), Task::Fill(filling, body)).await
+    let (scope, (filling, policy)) = query.read()?;
+    respond(&call, key(id, scope), Task::Fill(filling, policy.policy(), body)).await
 }
 
 /// Deletes a stored grading. Its submissions stay, and those that it replaced count in the results again.
@@ -198,6 +231,26 @@ pub async fn delete_grading(call: Call<Operate>, id: web::Path<String>, query: Q
     Ok(HttpResponse::NoContent().finish())
 }
 
+/// Removes a student from a stored grading, and excludes the submissions that gradings made for them there.
+#[utoipa::path(
+    delete, path = "/v1/admin/problems/{problem_id}/gradings/students", tag = "operators",
+    params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
+    responses(
+        (status = 204, description = "The student was removed"),
+        (status = 404, description = "The grading doesn't exist, or doesn't include this student"),
+    ),
+)]
+pub async fn remove_student(
+    call: Call<Operate>,
+    id: web::Path<String>,
+    query: QueryString<(GradingScope, StudentQuery)>,
+) -> Reply {
+    let (scope, StudentQuery { user_id }) = query.read()?;
+    let user_id = user_id.ok_or_else(|| ApiError::Invalid(vec![problem("user_id", "is required")]))?;
+    stored::remove_student(call.session(), &key(id, scope), &user_id).await?;
+    Ok(HttpResponse::NoContent().finish())
+}
+
 fn key(problem_id: web::Path<String>, GradingScope { course_id, contest_id }: GradingScope) -> GradingKey {
     GradingKey { problem_id: problem_id.into_inner(), course_id, contest_id }
 }
@@ -205,16 +258,18 @@ fn key(problem_id: web::Path<String>, GradingScope { course_id, contest_id }: Gr
 enum Task {
     Read,
     Confirm,
-    Fill(FillingQuery, web::Payload),
+    Rejudge,
+    Fill(FillingQuery, Policy, web::Payload),
 }
 
 /// Like a grading, it takes a slot for its memory, and a thread for the gradebook and the zip.
 async fn respond(call: &Call<Operate>, key: GradingKey, task: Task) -> Reply {
     let slot = call.api.gradings.take(call.tenant()).ok_or(ApiError::TooManyGradings)?;
     let confirms = matches!(task, Task::Confirm);
+    let rejudges = matches!(task, Task::Rejudge);
     let filling = match task {
-        Task::Fill(query, body) => Some(receive(call, query, body).await?),
-        Task::Read | Task::Confirm => None,
+        Task::Fill(query, policy, body) => Some(receive(call, query, policy, body).await?),
+        Task::Read | Task::Confirm | Task::Rejudge => None,
     };
     let limits = Limits::of_replica(call.api.access.upload_bytes);
     let options = ReadOptions { filling, feedback_for: FeedbackFor::Everyone, confirms, limits };
@@ -224,18 +279,24 @@ async fn respond(call: &Call<Operate>, key: GradingKey, task: Task) -> Reply {
         let _slot = slot;
         let read = party::scope(async {
             party::set(&caller.tenant, Permission::Operate);
-            stored::read(api.session(&caller), &key, &options).await
+            let session = api.session(&caller);
+            if rejudges {
+                let begun = timeout(REJUDGE_BEGINS_WITHIN, stored::rejudge(session, &key, &|_| ())).await;
+                begun.map_err(|_| ApiError::GradingUnfinished)?.map_err(rejection)?;
+            }
+            stored::read(session, &key, &options).await.map_err(rejection)
         });
-        match Handle::current().block_on(Box::pin(read)) {
-            Ok(grading) => StoredGradingReport::of(grading),
-            Err(OperationError::NotNow(why)) => Err(rejected(why)),
-            Err(other) => Err(other.into()),
-        }
+        StoredGradingReport::of(Handle::current().block_on(Box::pin(read))?)
     };
     Ok(HttpResponse::Ok().json(web::block(work).await.map_err(|_| ApiError::Internal)??))
 }
 
-async fn receive(call: &Call<Operate>, query: FillingQuery, mut body: web::Payload) -> Result<Filling, ApiError> {
+async fn receive(
+    call: &Call<Operate>,
+    query: FillingQuery,
+    policy: Policy,
+    mut body: web::Payload,
+) -> Result<Filling, ApiError> {
     let mut file = spooled_body::receive(&call.api, &call.request, &mut body).await?;
     let read = move || {
         let mut content = Vec::new();
@@ -251,7 +312,7 @@ async fn receive(call: &Call<Operate>, query: FillingQuery, mut body: web::Paylo
         file: GradebookFile { name: "gradebook.csv".into(), content },
         encoding: query.encoding,
         column: query.column,
-        policy: Policy { scales: query.scale, keeps_grades: query.keep_grades.unwrap_or(true) },
+        policy,
     })
 }
 
@@ -276,6 +337,8 @@ impl StoredGradingReport {
             graded_at: grading.graded_at,
             statistics: grading.statistics,
             platform: grading.platform.map(Platform::option),
+            pending: grading.pending,
+            questions: grading.questions,
             outdated: grading.is_outdated,
             hand_ins: grading.hand_ins.into_iter().map(GradedHandIn::of).collect(),
             warnings: grading.warnings.iter().map(ToString::to_string).chain(summary.all_warnings()).collect(),

@@ -9,13 +9,14 @@ use std::time::Duration;
 use actix_web::web::Bytes;
 use futures_util::{Stream, StreamExt, stream};
 use judge_relay_grading_operations::{self as grading, Input, Options, Progress};
-use judge_relay_operations::{InvalidField, OperationError};
+use judge_relay_operations::InvalidField;
 use serde::Serialize;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use utoipa::ToSchema;
 
+use super::rejection;
 use super::report::GradingReport;
 use crate::call::{Call, Operate};
 use crate::limits::party;
@@ -144,18 +145,18 @@ async fn run(
         Progress::Hint(text) | Progress::Warning(text) => warnings.borrow_mut().push(text),
         Progress::Note(text) => notes.borrow_mut().push(text),
     };
-    let reasons = match grading::grade(api.session(caller), Input::Uploaded(hand_ins), options, &observer).await {
-        Ok(Some(report)) => {
-            let report = GradingReport::of(report, warnings.take(), notes.take())?;
-            return Ok(GradingEvent { report: Some(report), ..GradingEvent::default() }.encode());
-        }
-        Ok(None) => {
-            let first = "the download has no program to submit".to_owned();
-            [first].into_iter().chain(notes.take().into_iter().take(NOTES_IN_ERROR)).collect()
-        }
-        Err(OperationError::NotNow(why)) => vec![why],
-        Err(other) => return Err(other.into()),
-    };
+    let reasons: Vec<String> =
+        match grading::grade(api.session(caller), Input::Uploaded(hand_ins), options, &observer).await {
+            Ok(Some(report)) => {
+                let report = GradingReport::of(report, warnings.take(), notes.take())?;
+                return Ok(GradingEvent { report: Some(report), ..GradingEvent::default() }.encode());
+            }
+            Ok(None) => {
+                let first = "the download has no program to submit".to_owned();
+                [first].into_iter().chain(notes.take().into_iter().take(NOTES_IN_ERROR)).collect()
+            }
+            Err(error) => return Err(rejection(error)),
+        };
     Err(ApiError::Invalid(reasons.into_iter().map(|why| InvalidField::new("$", why)).collect()))
 }
 

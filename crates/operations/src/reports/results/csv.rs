@@ -52,6 +52,9 @@ impl ResultTable {
             columns.push(Column::of_problem(&format!("{id} submitted_at (UTC)"), id, time));
         }
         columns.push(Column::new("outdated", |row| problems_where(row, |cell| cell.outdated)));
+        if self.has_teacher_grades() {
+            columns.push(Column::new("graded_by_hand", |row| problems_where(row, |cell| cell.teacher_grade.is_some())));
+        }
         columns
     }
 }

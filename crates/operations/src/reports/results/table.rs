@@ -90,6 +90,9 @@ pub struct ResultCell {
     pub unjudged: bool,
     /// Whether a grading withholds the user's grade. The cell then has no score and isn't solved.
     pub withheld: bool,
+    /// The grade that the teacher has entered in the gradebook instead of ours, as it appears there. It doesn't change
+    /// the score.
+    pub teacher_grade: Option<String>,
     /// Whether any submission got its verdict from an outdated version of the problem, in which case a rejudge may
     /// change the cell. Verdicts that an operator kept when applying a comparison don't count.
     pub outdated: bool,
@@ -98,6 +101,10 @@ pub struct ResultCell {
 }
 
 impl ResultTable {
+    pub fn has_teacher_grades(&self) -> bool {
+        self.items.iter().flat_map(|row| row.cells.values()).any(|cell| cell.teacher_grade.is_some())
+    }
+
     pub(super) fn new(items: Vec<ResultRow>, next: Option<String>, late_submissions: i64) -> ResultTable {
         let ids: BTreeSet<&String> = items.iter().flat_map(|row| row.cells.keys()).collect();
         let problems = ids
@@ -190,6 +197,7 @@ impl ResultRow {
             attempts: (self.expired_submissions == 0).then_some(stored.attempts),
             unjudged: stored.is_unjudged,
             withheld: stored.is_withheld,
+            teacher_grade: stored.teacher_grade,
             outdated,
             last_submission_id: stored.last_submission_id,
         };

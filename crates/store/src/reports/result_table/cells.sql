@@ -10,5 +10,12 @@ select
     is_unjudged,
     has_withheld and best is null as is_withheld,
     stored_ids[newest] as last_submission_id,
-    best is not null and (ids[best] = any(stored_ids)) is not true as is_expired
+    best is not null and (ids[best] = any(stored_ids)) is not true as is_expired,
+    case when true = any(are_chosen) then (
+        select memory -> 'cell' ->> 'by_hand'
+        from hand_ins
+        where submission_id = ids[case when best is null then array_position(are_chosen, true) when are_chosen[best] then best end]
+        order by graded_at desc
+        limit 1
+    ) end as teacher_grade
 from (select *, coalesce(places[cardinality(places)], first_accepted) as best from ({results}) result) cell

@@ -94,6 +94,8 @@ row! {
         pub last_submission_id: Option<Uuid>,
         /// Whether retention has deleted the submission that earned the result.
         pub is_expired: bool,
+        /// What the teacher has entered in the gradebook instead of this hand-in's grade.
+        pub teacher_grade: Option<String>,
     }
 }
 
