@@ -26,6 +26,7 @@ const SCRIPTS: &str = concat!(
     include_str!("assets/grading.js"),
     include_str!("assets/stored-grading.js"),
     include_str!("assets/grades.js"),
+    include_str!("assets/grading-buttons.js"),
     include_str!("assets/erasure.js"),
     include_str!("assets/openers.js"),
     include_str!("assets/chooser.js"),

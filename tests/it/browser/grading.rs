@@ -163,6 +163,7 @@ fn a_teacher_corrects_a_wrong_case_in_one_tab() {
             assert_eq!(browser.run("return document.querySelectorAll('[data-grade=missing]').length").await, 12);
             assert_eq!(texts("#grades-doubted pre").await, "50|101|100");
             browser.until("document.querySelector('#grades-doubted a').pathname.endsWith('/cases/2')").await;
+            assert!(texts("#grades-counts").await.to_string().contains("13"), "12 hand-ins and the case");
             look(&format!("warning-{language}")).await;
 
             // A confirmation in another course, from the report or from the stored grading, doesn't count in this one.
@@ -181,19 +182,28 @@ fn a_teacher_corrects_a_wrong_case_in_one_tab() {
             browser.press("#grades [name=confirm]").await;
             browser.until("document.querySelector('#grades-mean')?.innerText === '5.83'").await;
             grade_in(course).await;
+            if language == "zh" {
+                // The stored grading doesn't need the download for any of this.
+                browser.go(browser.run("return location.href").await.as_str().unwrap()).await;
+                browser.until("document.querySelector('#grades:focus [name=fill]')").await;
+            }
 
+            let heading = texts("#grades-problem").await;
             browser.write("#correction [name=zip]", &file("corrected.zip")).await;
             browser.press("#correction button").await;
             assert_eq!(texts("dialog :is(dd, del, ins)").await, "twice|corrected.zip|101|100");
             browser.until("/B → \\d+ B/.test(document.querySelector('dialog li:has(ins)').innerText)").await;
             browser.press("dialog button[value=yes]").await;
             browser.until("document.querySelector('#grades:focus [name=rejudge]')").await;
-            assert_eq!(browser.run("return document.querySelectorAll('#grades-table th').length").await, 2);
+            assert_ne!(texts("#grades-problem").await, heading, "the version");
+            assert_eq!(browser.run("return document.querySelectorAll('#grades-table th').length").await, 3);
             look(&format!("outdated-{language}")).await;
             browser.press("#grades [name=rejudge]").await;
             browser.until("document.querySelector('#grades:focus #grades-mean')?.innerText === '8.33'").await;
             assert_eq!(browser.run("return document.querySelector('.grades-alarm')").await, json!(null));
-            browser.until("document.querySelector('#grades code')?.innerText === 'submissions/accepted/'").await;
+            if language == "en" {
+                browser.until("document.querySelector('#grades code')?.innerText === 'submissions/accepted/'").await;
+            }
             assert_eq!(texts("#grades-rows tr:has([data-grade=partial]) .wide").await, [remark; 3].join("|"));
             look(&format!("corrected-{language}")).await;
         }

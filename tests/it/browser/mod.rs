@@ -13,6 +13,7 @@ mod disqualifications;
 mod driver;
 mod edits;
 mod grading;
+mod grading_questions;
 mod guidance;
 mod jury;
 mod names;

@@ -30,10 +30,11 @@ function pointsText(points) {
 function gradeBadge({ grade, solved, kept }, maximum, labels) {
   const badge = (/** @type {string} */ kind, /** @type {string} */ text) =>
     make("span", { class: "badge", "data-grade": kind }, text);
+  if (kept) return badge("kept", grade === null ? labels.kept : fill(labels.keptGrade, pointsText(grade)));
   if (grade === 0) return badge("zero", "0");
   if (grade !== null) return badge(grade < (maximum ?? 0) ? "partial" : "full", pointsText(grade));
   if (solved !== null) return solved ? badge("full", labels.solved) : badge("zero", labels.unsolved);
-  return kept ? badge("kept", labels.kept) : badge("missing", labels.none);
+  return badge("missing", labels.none);
 }
 
 /**
@@ -46,6 +47,17 @@ function feedbackOf({ user_id }, texts, labels) {
   if (!texts || !Object.hasOwn(texts, user_id)) return [];
   const text = make("pre", { class: "code", lang: "en", translate: "no" }, texts[user_id]);
   return [make("details", {}, make("summary", {}, labels.feedback), make("div", { class: "scroll capped" }, text))];
+}
+
+/**
+ * @param {ApiObject} handIn
+ * @param {Record<string, string>} labels
+ */
+function removalOf({ student, stored_user_id }, labels) {
+  if (!stored_user_id) return [];
+  const attributes = { class: "plain", form: "grading", name: "remove", formnovalidate: "" };
+  const data = { "data-user": stored_user_id, "data-student": student, "aria-label": `${labels.remove}: ${student}` };
+  return [make("button", { ...attributes, ...data }, labels.remove)];
 }
 
 /**
@@ -66,10 +78,11 @@ function showHandIns(form, { hand_ins, statistics, feedback }, labels, translate
       make("td", {}, studentLink(form, one.student, one.submission_id), ...flag, ...feedbackOf(one, feedback, labels)),
       make("td", {}, gradeBadge(one, statistics.maximum, labels)),
       ...details.map((text) => make("td", { class: "wide", translate: "no" }, text)),
+      make("td", { class: "grades-removal" }, ...removalOf(one, labels)),
     ];
     table.tBodies[0].append(make("tr", {}, ...cells));
   }
-  for (const heading of all(table, "th").slice(2)) {
+  for (const heading of all(table, "th").slice(2, -1)) {
     const cells = all(table, "td", `:nth-child(${heading.cellIndex + 1})`);
     const text = cells[0]?.textContent;
     if (cells.some((cell) => cell.textContent !== text) || (text && cells.length === 1)) continue;
@@ -147,9 +160,11 @@ function removeUnneeded(place, report) {
     gradebook: report.column !== null,
     table: report.column === null,
     stored: "graded_at" in report,
-    outdated: report.outdated,
+    download: !("graded_at" in report),
+    waiting: report.isWaiting,
+    outdated: report.outdated && !report.isWaiting,
     unproven: report.unproven,
-    faulty: report.problem_warnings.length > 0,
+    faulty: report.problem_warnings.length > 0 || report.doubted_cases.length > 0,
     "unchecked-outputs": report.unchecked.expected_outputs,
     "unchecked-drivers": !report.unchecked.expected_outputs && report.unchecked.drivers.length > 0,
     warnings: report.warnings.length > report.problem_warnings.length,
@@ -161,6 +176,7 @@ function removeUnneeded(place, report) {
     absent: report.without_hand_in.length > 0,
     others: report.other_submissions.length > 0,
   };
+  for (const { parameter } of report.questions) has[parameter] = true;
   for (const element of place.querySelectorAll("[data-if]")) {
     const needs = element.getAttribute("data-if")?.split(" ") ?? [];
     if (!needs.every((name) => has[name])) element.remove();
@@ -223,10 +239,10 @@ function showStatistics({ graded, solved, maximum, mean, histogram, failed_cases
 /**
  * @param {HTMLFormElement} form
  * @param {ApiObject} report
- * @param {Record<string, string>} scope The problem and the course, as filters of the page Results.
+ * @param {GradingKey} key
  * @param {Record<string, string>} labels
  */
-async function showGrades(form, report, scope, labels) {
+async function showGrades(form, report, key, labels) {
   /** @type {ApiObject[]} */
   const handIns = report.hand_ins;
   // Unlike other messages, these quote the students' programs, in which no word means a field of the form.
@@ -238,14 +254,16 @@ async function showGrades(form, report, scope, labels) {
     withFileNames(form, withLabelsForFlags(form, texts.get(text) ?? text));
   const [place] = all(main, "div", "#grades");
   place.replaceChildren(all(main, "template", "#grades-template")[0].content.cloneNode(true));
-  const platform = all(form, "option").find((option) => option.value === report.platform)?.text;
-  const toCheck = handIns.filter((one) => one.needs_teacher).length;
+  const platform = report.platform && all(form, "option", `[value=${report.platform}]`)[0].text;
+  const toCheck = handIns.filter((one) => one.needs_teacher).length + report.doubted_cases.length;
   setText(
     "grades-counts",
     [platform, fill(labels.handIns, handIns.length), fill(labels.needTeacher, toCheck)].filter(Boolean).join(" · "),
   );
   setText("grades-unchecked-drivers", fill(labels.uncheckedDrivers, report.unchecked.drivers.join(", ")));
   setText("grades-column", fill(labels.column, report.column));
+  setText("grades-pending", fill(labels.pending, report.pending));
+  for (const { parameter, students } of report.questions) setText(`grades-${parameter}`, students.join(", "));
   showHandIns(form, report, labels, translated);
   showProblem(form, report, labels);
   showStatistics(report.statistics, (one) => caseLink(form, report.problem, one, labels));
@@ -255,13 +273,14 @@ async function showGrades(form, report, scope, labels) {
   fillList("grades-others", report.other_submissions, (one) => studentLink(form, one.user_id, one.id));
 
   const [rejudge] = all(place, "a", "#grades-rejudge");
+  const { problem_id, contest_id } = key;
+  const scope = contest_id ? { problem_id, contest_id } : key;
   rejudge.search = String(new URLSearchParams([...new URLSearchParams(rejudge.search), ...Object.entries(scope)]));
   const [grades, feedback] = all(place, "a", "[download]");
   const zip = Uint8Array.from(atob(report.feedback_zip), (character) => character.charCodeAt(0));
   grades.href = URL.createObjectURL(new Blob([report.grades_csv], { type: "text/csv" }));
   feedback.href = URL.createObjectURL(new Blob([zip], { type: "application/zip" }));
   for (const link of [grades, feedback]) link.classList.toggle("plain", report.statistics.graded === 0);
-  place.dataset.scope = JSON.stringify(scope);
 
   removeUnneeded(place, report);
   prepareTables(place);

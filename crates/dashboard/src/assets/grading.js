@@ -1,4 +1,4 @@
-// Sends the form of the page Grading, shows the progress, and continues an interrupted grading.
+// Sends a download from the Grading page, shows the progress, and continues an interrupted grading.
 
 /** The pause after 0, 1 and 2 requests in a row that have made no progress. After one more, the page gives up. */
 const GRADING_PAUSES_MS = [1000, 5000, 20_000];
@@ -7,9 +7,6 @@ const GRADING_SILENCE_MS = 60_000;
 /** While other gradings have all slots, the page asks this often for a free one. */
 const GRADING_SLOT_POLL_MS = 2000;
 const BUSY = "urn:judge-relay:busy";
-
-/** @type {Awaited<ReturnType<typeof gradingRequestOf>> | undefined} */
-let lastRequest;
 
 /**
  * The list shows the problems' names, so a name that only one problem has is as good as its ID.
@@ -22,31 +19,22 @@ function problemIdOf(typed) {
 }
 
 /**
- * The files are the body, the problem is in the path, and the other fields are the query.
+ * The files are the body, and the other fields are the query.
  * @param {HTMLFormElement} form
- * @param {Record<string, string>} labels
+ * @returns {GradingRequest}
  */
-async function gradingRequestOf(form, labels) {
-  const url = new URL(form.dataset.url ?? "", location.href);
-  const body = new FormData();
+function gradingRequestOf(form) {
   const { problem_id, ...fields } = Object.fromEntries(new FormData(form));
-  const problem = problemIdOf(String(problem_id).trim());
-  url.pathname += `${encodeURIComponent(problem)}/gradings`;
+  const key = { problem_id: problemIdOf(String(problem_id).trim()) };
+  const url = gradingUrl(form, key, "");
+  const body = new FormData();
   for (const [name, value] of Object.entries(fields)) {
     if (typeof value === "string") {
       if (value.trim()) url.searchParams.set(name, value.trim());
-    } else if (value.name) {
-      // A browser cannot send a file that has changed since it was chosen, and would report a network error.
-      const firstByte = value.slice(0, 1);
-      await firstByte.arrayBuffer().catch(() => {
-        throw new ApiError({ title: fill(labels.fileChanged, value.name) });
-      });
-      body.set(name, value);
-    }
+    } else if (value.name) body.set(name, value);
   }
   url.searchParams.set("keep_grades", String("keep_grades" in fields));
-  const filter = url.searchParams.has("contest_id") ? "contest_id" : "course_id";
-  return { url, body, scope: { problem_id: problem, [filter]: url.searchParams.get(filter) ?? "" } };
+  return { key: { ...gradingKeyOf(url.searchParams), ...key }, url, body };
 }
 
 /**
@@ -69,7 +57,7 @@ async function* eventsOf(response) {
 }
 
 /**
- * @param {{url: URL, body: FormData}} request
+ * @param {Pick<GradingRequest, "url" | "body">} request
  * @param {Record<string, string>} labels
  * @param {(progress: ApiObject) => void} showProgress
  * @returns {Promise<ApiObject>} The last event. It has neither a report nor an error if the connection has ended early.
@@ -108,13 +96,12 @@ async function waitForSlot(url, labels) {
 }
 
 /**
- * @param {HTMLFormElement} form
- * @param {{url: URL, body: FormData, scope: Record<string, string>}} request
+ * @param {GradingRequest} request
  * @param {HTMLProgressElement} bar
  * @param {Record<string, string>} labels
- * @returns {Promise<(Node | string)[]>} The message for a grading that is unfinished.
+ * @returns {Promise<{report?: ApiObject, message?: (Node | string)[]}>} The message is for an unfinished grading.
  */
-async function gradeToEnd(form, request, bar, labels) {
+async function gradeToEnd(request, bar, labels) {
   let mostDone = 0;
   let fruitless = 0;
   let delay = "";
@@ -131,10 +118,7 @@ async function gradeToEnd(form, request, bar, labels) {
   for (;;) {
     const doneBefore = mostDone;
     const { report, error } = await requestGrading(request, labels, showProgress);
-    if (report) {
-      await showGrades(form, report, request.scope, labels);
-      return [];
-    }
+    if (report) return { report };
     if (error?.type === BUSY) {
       await waitForSlot(request.url, labels);
       continue;
@@ -144,7 +128,7 @@ async function gradeToEnd(form, request, bar, labels) {
     fruitless = mostDone > doneBefore ? 0 : fruitless + 1;
     if (fruitless === GRADING_PAUSES_MS.length) {
       const cause = error ? [apiText(error.title), ": ", apiText(error.detail)] : [labels.cutOff];
-      return [make("b", { class: "alarm" }, labels.unfinished), " ", ...cause, " ", delay];
+      return { message: [make("b", { class: "alarm" }, labels.unfinished), " ", ...cause, " ", delay] };
     }
     setText("grading-status", labels.resuming);
     await new Promise((resolve) => setTimeout(resolve, GRADING_PAUSES_MS[fruitless]));
@@ -170,44 +154,24 @@ async function confirmCourse(course, labels) {
 
 /**
  * @param {HTMLFormElement} form
- * @param {HTMLButtonElement} button
+ * @param {GradingRequest} request
+ * @param {Record<string, string>} labels
+ * @returns {Promise<ApiObject | undefined>} The report, unless the grading is unfinished.
  */
-async function gradeHandIns(form, button) {
-  /** @type {Record<string, string>} */
-  const labels = JSON.parse(form.dataset.labels ?? "{}");
-  const isStored = main.querySelector("#grades [name=fill]") !== null;
-  const isConfirming = button.name === "confirm";
-  if (button.name === "open" || button.name === "fill" || (isConfirming && isStored)) {
-    return showStoredGrading(form, button, labels);
-  }
-  // A confirmation is about the report's files, whatever has been entered into the form since.
-  const request = isConfirming && lastRequest ? lastRequest : await gradingRequestOf(form, labels);
-  if (isConfirming) {
-    request.url.searchParams.set("write_zeros", "true");
-    // A rejudge could extend it to a version that the teacher hasn't seen.
-    request.url.searchParams.delete("rejudge");
-  }
-  if (!(await confirmCourse(request.scope.course_id, labels))) return;
-  const [place] = all(main, "div", "#grades");
-  const isOfSameClass = place.dataset.scope === JSON.stringify(request.scope);
-  // The button is part of a report, and must not rejudge a problem that was typed into the form afterwards.
-  if (button.name === "rejudge" && isOfSameClass) request.url.searchParams.set("rejudge", "true");
-  lastRequest = request;
+async function sendDownload(form, request, labels) {
   const [bar] = all(form, "progress");
   const [status] = all(form, "p", "#grading-status");
-  place.replaceChildren();
+  closeReport();
   bar.removeAttribute("value");
   bar.hidden = false;
-  const message = await gradeToEnd(form, request, bar, labels).finally(() => {
+  const { report, message = [] } = await gradeToEnd(request, bar, labels).finally(() => {
     bar.hidden = true;
     status.replaceChildren();
   });
   status.append(...message);
   await translateTexts(status);
+  return report;
 }
-
-// After a corrected problem, the report says which verdicts are outdated, and offers their rejudge.
-main.addEventListener("acted", () => all(main, "form", "#grading")[0]?.requestSubmit());
 
 for (const form of all(main, "form", "#grading")) {
   const [course] = all(form, "input", "[name=course_id]");

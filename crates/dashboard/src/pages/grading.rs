@@ -1,4 +1,4 @@
-//! The page that grades a learning platform's download. `grading.js` sends its form, and shows the progress.
+//! The page that grades a learning platform's download. `grading-buttons.js` sends its form.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use judge_relay_store::reports::names::NameKind;
 use maud::{Markup, html};
 use serde_json::Value;
 
-use super::{encoding_choice, grading_report};
+use super::{encoding_choice, grading_questions, grading_report};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
@@ -19,7 +19,6 @@ use crate::{chooser, parts};
 /// The id of any further problem can be typed.
 const PROBLEMS_OFFERED: i64 = 200;
 const PLATFORMS: [&str; 3] = ["Moodle", "Canvas", "Blackboard"];
-const BOXES: [(&str, L); 2] = [("scale", L::ScaleGrades), ("keep_grades", L::KeepGrades)];
 const PATTERN_EXAMPLE: &str = r"(?<user>[^/]+?)_\d+_assignsubmission_file.*/median\.py";
 
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -38,6 +37,10 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         (form(context))
         datalist #problems { @for one in &problems { option value=(one.problem_id) label=[&one.name] {} } }
         datalist #courses { @for course in &courses { option value=(course) {} } }
+        (grading_questions::dialogs(context))
+        button #open-addressed hidden form="grading" name="open" formnovalidate
+            data-problem=[(context.given("report") == "true").then(|| context.given("problem_id"))]
+            data-course=(context.given("course_id")) data-contest=(context.given("contest_id")) {}
         div.stack #grades tabindex="-1" data-kept {}
         @if !gradings.is_empty() { (stored_gradings(context, &gradings)) }
         template #grades-template { (grading_report::template(context)) }
@@ -71,11 +74,9 @@ fn form(context: &PageContext) -> Markup {
                 small { (context.label(L::GradebookHelp)) }
             }
         }
-        @for (name, label) in BOXES {
-            label.check {
-                input type="checkbox" name=(name) value="true" checked[name == "keep_grades"] data-flag=(flag(name));
-                span { (context.label(label)) }
-            }
+        label.check {
+            input type="checkbox" name="keep_grades" value="true" checked data-flag="--keep-grades";
+            span { (context.label(L::KeepGrades)) }
         }
         div.three {
             (text_field(context, "column", L::GradeColumn, html! { (context.label(L::GradeColumnHelp)) }))
@@ -128,6 +129,7 @@ fn advanced_options(context: &PageContext) -> Markup {
             (text_field(context, "options", L::GradingLanguageOptions, html! { code { "version=c++20,o2=false" } }))
             (encoding_choice::field(context, false))
             (chooser::field(context, "contest_id", NameKind::Contest))
+            (grading_questions::fields(context))
         }
     } }
 }
@@ -141,7 +143,7 @@ fn text_field(context: &PageContext, name: &str, label: L, help: Markup) -> Mark
 }
 
 /// What the service's messages call a field.
-fn flag(name: &str) -> String {
+pub(super) fn flag(name: &str) -> String {
     format!("--{}", name.replace('_', "-"))
 }
 
@@ -170,6 +172,13 @@ fn script_labels(context: &PageContext) -> String {
         ("solved", L::GradeSolved),
         ("unsolved", L::GradeUnsolved),
         ("kept", L::GradeKept),
+        ("keptGrade", L::GradeEnteredByHand),
+        ("pending", L::HandInsPending),
+        ("pendingUnknown", L::PendingIsUnknown),
+        ("remove", L::RemoveStudent),
+        ("removeQuestion", L::RemoveStudentQuestion),
+        ("removeEffect", L::RemoveStudentEffect),
+        ("removed", L::StudentRemoved),
         ("none", L::NoGrade),
         ("check", L::GradeNeedsCheck),
         ("shared", L::SameForAllHandIns),

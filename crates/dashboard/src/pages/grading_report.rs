@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use super::problem_form;
+use super::{grading_questions, problem_form};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 
@@ -26,12 +26,15 @@ fn summary(context: &PageContext) -> Markup {
         div.stack.grades-alarm data-if="outdated" {
             p { (context.label(L::GradesAreOutdated)) }
             div.bar {
-                button form="grading" name="rejudge" { (context.label(L::RejudgeAndGrade)) }
+                button form="grading" name="rejudge" formnovalidate { (context.label(L::RejudgeAndGrade)) }
                 a.button.plain #grades-rejudge href=(context.to("results")) target="_blank" {
                     (context.label(L::OpenRejudge))
                 }
             }
         }
+        p.grades-question #grades-pending role="status" data-if="waiting" {}
+        (grading_questions::in_report(context))
+        button #grades-reload hidden form="grading" name="reload" formnovalidate {}
         p #grades-counts {}
         p.quiet data-if="unchecked-outputs" { (context.label(L::UncheckedOutputs)) " " code { "submissions/accepted/" } }
         p.quiet #grades-unchecked-drivers data-if="unchecked-drivers" {}
@@ -97,6 +100,7 @@ fn hand_ins(context: &PageContext) -> Markup {
             th { (context.label(L::StatusOnPlatform)) }
             th { (context.label(L::GradeCanBeChanged)) }
             th { (context.label(L::Remark)) }
+            th { span.skip { (context.label(L::Actions)) } }
         } }
         tbody #grades-rows {}
     } } } }

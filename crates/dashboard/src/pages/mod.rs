@@ -12,6 +12,7 @@ mod encoding_choice;
 mod erasure;
 mod errors;
 mod grading;
+mod grading_questions;
 mod grading_report;
 mod json;
 mod lanes;

@@ -19,6 +19,48 @@ labels! {
         "Optional: the grading worksheet from Moodle or the gradebook export from Canvas."
         "可选：Moodle 的评分工作表，或 Canvas 导出的成绩册。"
     ScaleGrades "Scale to the assignment's maximum" "按作业满分换算"
+    EnterPointsUnchanged "Enter the points unchanged" "按原分数填写"
+    ScaleQuestion "Scale the grades?" "要换算成绩吗？"
+    Scaling "Scaling" "成绩换算"
+    OuterFolderQuestion "Who are the students?" "学生是哪些人？"
+    OuterFolder "The zip's outer folder" "压缩包的外层文件夹"
+    FolderIsClass "It's the class" "它是全班"
+    FolderIsStudent "It's one student" "它是一名学生"
+    AskIfNeeded "Ask me if necessary" "需要时询问我"
+    SameStudentsQuestion "Are these the same students as before?" "他们与之前评分的是同一批学生吗？"
+    SameStudentsHelp
+        "You've already graded students with these names, but Moodle gave them other participant numbers. This could \
+         be a resit, or other people with the same names. Nothing has been replaced yet."
+        "您已为同名学生评过分，但 Moodle 中的参与者编号不同。这可能是补考，也可能是同名的其他人。目前尚未替换任何作业。"
+    AreSameStudents "Same students: replace their hand-ins" "是同一人：替换其作业"
+    AreNamesakes "Other students: add them" "是其他人：另行添加"
+    ReplaceHandInsQuestion "Which hand-ins should count?" "应以哪份作业为准？"
+    ReplaceHandInsHelp
+        "This download contains hand-ins that you've since replaced with later ones. These students' results and \
+         gradebook cells haven't been changed."
+        "此下载包中的这些作业已被后来的作业替换。这些学生的成绩和成绩册单元格均未更改。"
+    UseDownloadsHandIns "Use the ones in this download" "使用此下载包中的作业"
+    KeepLaterHandIns "Keep the later ones" "保留后来的作业"
+    UnreadFilesQuestion "Could an unread file be the real hand-in?" "未读取的文件会是真正的作业吗？"
+    UnreadFilesHelp
+        "These grades are withheld because of a file that we can't read, such as a notebook. Each student's remark \
+         names the file. If it's the real hand-in, export its code and grade again."
+        "作业中有无法读取的文件（例如 notebook），因此暂未给出这些成绩。文件名见各学生的备注。\
+         如果它才是真正的作业，请导出其中的代码后重新评分。"
+    IgnoreUnreadFiles "It isn't: release the grades" "不是：给出成绩"
+    ResubmittedQuestion "Have these students resubmitted?" "这些学生重新提交了吗？"
+    ResubmittedHelp
+        "Their submission time in the worksheet has changed since you graded them, so their cells haven't been \
+         changed. If they've resubmitted, grade a fresh download."
+        "评分之后，工作表中他们的提交时间发生了变化，因此其单元格未更改。如果他们重新提交过，请重新下载作业并评分。"
+    NotResubmitted "They haven't: fill in their grades" "没有：填入成绩"
+    UpdateGradesQuestion "Update these earlier grades?" "要更新这些较早的成绩吗？"
+    UpdateGradesHelp
+        "Each of these cells contains a grade from an earlier grading, but not the latest one. Either you haven't \
+         imported the latest grades, or you've restored these on purpose. The cells haven't been changed."
+        "这些单元格中是较早一次评分给出的成绩，而不是最近一次的。可能是您尚未导入最新成绩，也可能是您有意恢复的。单元格均未更改。"
+    UpdateEarlierGrades "Update these grades" "更新这些成绩"
+    KeepEarlierGrades "Keep them as my own grades" "保留为我录入的成绩"
     KeepGrades "Keep grades that were entered by hand" "保留手动录入的成绩"
     FilePattern "File pattern" "文件匹配模式"
     FilePatternHelp
@@ -61,7 +103,7 @@ labels! {
         "代理拒绝了这么大的文件。请运维人员提高其上限。"
     GradingFileChanged "The file {} has changed or moved. Choose it again." "文件 {} 已更改或移动，请重新选择。"
     HandInCount "1 hand-in|{} hand-ins" "作业：{} 份"
-    HandInsToCheck "1 needs your attention|{} need your attention" "缺少成绩或成绩存疑：{} 份"
+    HandInsToCheck "1 needs your attention|{} need your attention" "需要您处理：{} 项"
     StoredGradings "Saved gradings" "已保存的评分"
     CourseOrContest "Course or contest" "课程或比赛"
     LastGraded "Last graded" "最近评分时间"
@@ -73,7 +115,7 @@ labels! {
         "Choose a fresh gradebook in the form above first. You don't need the hand-ins."
         "请先在上方的表单中选择新下载的成绩册，无需再提供学生作业。"
     FillingNeedsGradebook "Choose a file for “Gradebook” first." "请先为“成绩册”选择文件。"
-    CheckTheProblem "Check the problem to get the missing grades" "请先检查题目，才能得到缺少的成绩"
+    CheckTheProblem "The problem may contain a mistake" "题目可能有误"
     ConfirmProblem "The problem is right: release the grades" "题目无误，给出成绩"
     UncheckedOutputs
         "The expected outputs haven't been checked, because the problem doesn't have a model solution that can be \
@@ -115,16 +157,12 @@ labels! {
     GradesAreInColumn "The grades are in the “{}” column." "成绩位于“{}”列。"
     GradesToMoodle
         "In Moodle, choose “Upload grading worksheet”. If you've uploaded grades before, check “Allow updating \
-         records that have been modified more recently”. This overwrites any grades and comments entered since your \
+         records that have been modified more recently”. This overwrites any grades entered since your \
          download. To keep those, grade again with a fresh worksheet."
         "在 Moodle 中选择上传评分工作表（“Upload grading worksheet”）。\
          如果以前上传过，请勾选允许更新较新的记录（“Allow updating records that have been modified more recently”）。\
-         这会覆盖下载之后录入的成绩和评语；如有此类改动，请用新下载的工作表重新评分。"
-    GradesToCanvas
-        "In Canvas's gradebook, choose “Import”. Canvas imports every column, so grade again with a fresh export if \
-         any grade has changed."
-        "在 Canvas 的成绩册中选择“导入”。\
-         Canvas 会导入所有列，因此如有成绩变动，请重新导出后再评分。"
+         这会覆盖下载之后录入的成绩；如有此类改动，请用新下载的工作表重新评分。"
+    GradesToCanvas "In Canvas's gradebook, choose “Import”." "在 Canvas 的成绩册中选择“导入”。"
     GradesByHand
         "You didn't add a gradebook, so this file contains the table below. Enter the grades in your platform by \
          hand."
@@ -149,6 +187,19 @@ labels! {
     GradeSolved "Solved" "通过"
     GradeUnsolved "Not solved" "未通过"
     GradeKept "Kept" "已保留"
+    GradeEnteredByHand "{} (entered by hand)" "{}（手动录入）"
+    RemoveStudent "Remove student" "移除学生"
+    RemoveStudentQuestion "Remove {} from this grading?" "要从此评分中移除 {} 吗？"
+    RemoveStudentEffect
+        "This deletes the student's row from the grading and excludes the submissions that were made for it, so they \
+         no longer count in the results. Other problems and courses aren't affected."
+        "这会从评分中删除该学生，并排除评分时为其创建的提交，使其不再计入成绩。其他题目和课程不受影响。"
+    StudentRemoved "{} was removed." "已移除 {}。"
+    HandInsPending
+        "1 hand-in is waiting for its verdict. This report will update by itself.|{} hand-ins are waiting for their \
+         verdicts. This report will update by itself."
+        "有 {} 份作业正在等待评测结果。本报告会自动更新。"
+    PendingIsUnknown "The service isn't responding. Still waiting for the verdicts…" "服务暂无响应，仍在等待评测结果…"
     NoGrade "No grade" "无成绩"
     GradeNeedsCheck "Check" "待检查"
     SameForAllHandIns "{} (same for everyone):" "{}（所有人相同）："
