@@ -2,7 +2,7 @@
 
 use judge_relay_grading::projects::causes::{Diagnosis, FailedCase, Symptoms};
 use judge_relay_grading::projects::driver_errors::DriverFiles;
-use judge_relay_grading::projects::failure::{Failure, are_prompts_expected};
+use judge_relay_grading::projects::failure::Failure;
 use judge_relay_grading::projects::graded::{CaseResult, Graded, Withheld};
 use judge_relay_judging::job::hints::ReportedHint;
 use judge_relay_judging::job::result::CheckerFailure;
@@ -100,14 +100,12 @@ pub(super) fn explain(result: &mut Graded, report: &Value, driver: Option<Driver
     };
     let hints = ReportedHint::all_in(report);
     let own_message = driver.map(|driver| driver.without_drivers_faults(&compile_message));
-    let mut outputs = explanations.iter().filter_map(|one| one.output.as_ref().zip(one.expected.as_ref()));
     result.diagnosis = Diagnosis::of(&Symptoms {
         verdict,
         compile_message: own_message.as_ref().unwrap_or(&compile_message),
         hints: &hints,
         failed_cases: result.cases_not_passed().map(failed_case).collect(),
         case_count: cases.len(),
-        are_prompts_expected: outputs.any(|(output, expected)| are_prompts_expected(&output.text, &expected.text)),
     });
     if !result.is_accepted() {
         result.failure = Failure { compile_message, error_output, hints };

@@ -53,8 +53,6 @@ pub struct Symptoms<'a> {
     pub failed_cases: Vec<FailedCase<'a>>,
     /// The number of cases in the report, including those that passed or didn't run.
     pub case_count: usize,
-    /// See [`are_prompts_expected`](super::failure::are_prompts_expected).
-    pub are_prompts_expected: bool,
 }
 
 #[derive(Default)]
@@ -69,8 +67,9 @@ pub struct FailedCase<'a> {
 
 impl Diagnosis {
     pub fn of(symptoms: &Symptoms<'_>) -> Diagnosis {
-        let is_refuted = |code: HintCode| symptoms.are_prompts_expected && code == HintCode::Prompt;
-        let hint = symptoms.hints.iter().find(|hint| !hint.code.is_doubt() && !is_refuted(hint.code));
+        // The judger has adapted the program in these ways so that it works, which explains no failure.
+        let is_harmless = |code: HintCode| matches!(code, HintCode::MainRenamed | HintCode::PackageIgnored);
+        let hint = symptoms.hints.iter().find(|hint| !hint.code.is_doubt() && !is_harmless(hint.code));
         let has_compiled = !symptoms.verdict.starts_with("compile_");
         let warnings = symptoms.compile_message.lines().filter(|line| has_compiled && line.contains(": warning: "));
         Diagnosis {
@@ -94,8 +93,6 @@ fn remark_on(hint: &ReportedHint) -> String {
         HintCode::Prompt => "the program prints a prompt before it reads",
         HintCode::MissingReader => "the program calls a function that Node.js doesn't have, such as prompt()",
         HintCode::WorkingFolder => "the program ran in a subfolder, because its paths seem to begin there",
-        HintCode::MainRenamed => "the program's own main function was renamed",
-        HintCode::PackageIgnored => "the program's package line was ignored",
         HintCode::MacroUndefined => "the program compiles only without ONLINE_JUDGE",
         // An operator can write a language's hint.
         _ => return first_sentence(&hint.text),
@@ -249,13 +246,13 @@ mod tests {
     #[test]
     fn the_hint_and_the_worst_warning_are_kept() {
         let compile_message = "a: warning: b\na: warning: [-Wreturn-type]\nNote: A.java uses unchecked operations.";
-        let hints = [HintCode::SeveralReaders, HintCode::Prompt, HintCode::Toolchain]
+        let hints = [HintCode::SeveralReaders, HintCode::MainRenamed, HintCode::Prompt, HintCode::Toolchain]
             .map(|code| ReportedHint { code, text: "Any words. And more.".to_owned() });
         let symptoms = Symptoms { verdict: "wrong_answer", compile_message, hints: &hints, ..Symptoms::default() };
         let diagnosis = Diagnosis::of(&symptoms);
         assert_eq!(diagnosis.hint.as_deref(), Some("the program prints a prompt before it reads"));
-        let with_prompts = Diagnosis::of(&Symptoms { are_prompts_expected: true, ..symptoms });
-        assert_eq!(with_prompts.hint.as_deref(), Some("Any words"));
+        let of_toolchain = Diagnosis::of(&Symptoms { hints: &hints[3..], ..symptoms });
+        assert_eq!(of_toolchain.hint.as_deref(), Some("Any words"));
         assert_eq!(diagnosis.compiler_warning.as_deref(), Some("a: warning: [-Wreturn-type]"));
     }
 }

@@ -22,7 +22,6 @@ const MISSING_SYMBOL: &str = r"undefined reference to `(?:[^(']*[: ])?(\w+)|symb
 /// Captures a panic of Rust, whose message is on the next line, or of Go.
 const PANIC: &str =
     r"(?m)^thread '.*' (?:\(\d+\) )?(panicked at .*(?:\n.+)?|has overflowed its stack)|^((?:panic|fatal error): .*)";
-const PROMPT_ENDS: [char; 5] = [':', '?', '>', '：', '？'];
 
 #[derive(Clone, Default)]
 pub struct Failure {
@@ -57,19 +56,6 @@ impl Failure {
     pub(super) fn missing_symbol(&self) -> Option<&str> {
         captured(MISSING_SYMBOL, &self.compile_message)
     }
-}
-
-/// Whether a case's expected output begins with the same words as the program's output, and has all its prompts.
-pub fn are_prompts_expected(output: &str, expected: &str) -> bool {
-    let is_prompt = |phrase: &&str| phrase.ends_with(PROMPT_ENDS) || phrase.to_lowercase().contains("enter ");
-    phrases(output).next().is_some_and(|first| phrases(expected).next() == Some(first))
-        && phrases(output).filter(is_prompt).all(|prompt| expected.contains(prompt))
-}
-
-/// The texts between the numbers, the line ends and the ends of prompts.
-fn phrases(output: &str) -> impl Iterator<Item = &str> {
-    let texts = output.split(|c: char| c.is_ascii_digit() || matches!(c, '\n' | '-' | '.'));
-    texts.flat_map(|text| text.split_inclusive(PROMPT_ENDS)).map(str::trim).filter(|phrase| !phrase.is_empty())
 }
 
 fn names_missing_source(compile_message: &str) -> bool {
@@ -107,22 +93,6 @@ mod tests {
             compile_message: compile_message.to_owned(),
             error_output: error_output.to_owned(),
             hints: Vec::new(),
-        }
-    }
-
-    #[test]
-    fn a_task_may_ask_for_prompts() {
-        for (output, expected, are_expected) in [
-            ("Number: 63", "Number: 42", true),
-            ("Number? odd", "Number? even", true),
-            ("Enter a number\n-1", "Enter a number\r\n1", true),
-            ("Number: 42", "42", false),
-            (" 42", "42", false),
-            ("Number Sum: 42", "Sum: 42", false),
-            ("Width: Height: 42", "Width: 42", false),
-            ("Hello\nEnter a number\n42", "Hello\n42", false),
-        ] {
-            assert_eq!(are_prompts_expected(output, expected), are_expected, "{output}");
         }
     }
 

@@ -1,5 +1,6 @@
 //! What a job has achieved so far, which case comes next, and the finish that results from it.
 
+use judge_relay_judging::job::hints::ReportedHint;
 use judge_relay_judging::job::result::{
     CaseResult, CheckerFailure, CompilerResult, EXPLANATIONS_MAX, Explanation, Finish, Kind, TeamMessage,
 };
@@ -15,7 +16,7 @@ use super::grader::GraderFailure;
 use super::rulings::is_judge_failure;
 use super::{checker_failure, compiler_message, cut, explained_cases};
 use crate::job::{AdmittedProgram, Role};
-use crate::languages::Hint;
+use crate::languages::{Hint, Observed};
 
 /// The messages of all cases together, so that a result stays far below the 10 MiB that the service takes. The team
 /// messages get as much again.
@@ -27,7 +28,7 @@ pub struct Progress {
     finish: Finish,
     /// The distinct kinds of those cases.
     kinds: Vec<Kind>,
-    /// Those that can explain the result of a case begin the compiler's message.
+    /// Those that may help begin the compiler's message.
     hints: Vec<Hint>,
     /// What the problem's grader has said so far.
     grades: Vec<Grade>,
@@ -187,8 +188,13 @@ impl Progress {
                 _ => scoring::score(&job.groups, job.checker_points, |case| result.cases[case].credit()),
             });
         }
-        let hints = self.hints.iter().filter(|hint| result.cases.iter().any(|case| hint.may_explain(case.kind)));
-        finish.hints = hints.map(Hint::reported).collect();
+        let observed = Observed {
+            cases: &result.cases,
+            explanations: &finish.explanations,
+            compile_message: result.extra.get(Role::User.field()).map_or("", |report| &report.message),
+            is_interactive: job.interactor.is_some() || job.manager.is_some(),
+        };
+        finish.hints = helpful(&self.hints, &observed);
         if !finish.hints.is_empty() {
             let empty = CompilerResult { time: 0, message: String::new() };
             let report = result.extra.entry(Role::User.field()).or_insert(empty);
@@ -201,10 +207,11 @@ impl Progress {
     /// The finish of a job whose checker or interactor does not compile.
     pub(super) fn finish_without_jury(&self, job: &Job, role: Role, hints: &[Hint], sandbox: &str) -> Finish {
         let program = checker_failure::program_of(role);
-        let hints =
-            Vec::from_iter(hints.iter().filter(|hint| hint.may_explain(Kind::CompileError)).map(Hint::reported));
-        let report = self.finish.result.extra.get(role.field());
-        let errors = report.map(|report| compiler_message::with_hints(&hints, &report.message, &job.program));
+        let errors = self.finish.result.extra.get(role.field()).map(|CompilerResult { message, .. }| {
+            let cases = &[CaseResult { kind: Kind::CompileError, ..CaseResult::default() }];
+            let observed = Observed { cases, explanations: &[], compile_message: message, is_interactive: false };
+            compiler_message::with_hints(&helpful(hints, &observed), message, &job.program)
+        });
         let message = format!("the {program} does not compile");
         let checker_failure = Some(CheckerFailure::of_source(program, message, errors.unwrap_or_default()));
         Finish { checker_failure, ..self.finish(job, Kind::SystemCompileError, sandbox) }
@@ -227,6 +234,10 @@ impl Progress {
     fn failure_that_voids_score(&self, job: &Job) -> Option<&CaseResult> {
         self.finish.result.cases.last().filter(|case| !job.groups.is_empty() && is_judge_failure(case.kind))
     }
+}
+
+fn helpful(hints: &[Hint], observed: &Observed<'_>) -> Vec<ReportedHint> {
+    hints.iter().filter(|hint| hint.may_help(observed)).map(Hint::reported).collect()
 }
 
 /// The service accepts a submission if all its cases are accepted. So if graders withhold points although they are,

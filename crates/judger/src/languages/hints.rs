@@ -1,8 +1,7 @@
-//! Finds the mistakes in a source that a verdict does not explain, and words all of the judger's hints. None depends on
-//! a case's data, so the submitter may see a hint even if all cases are secret.
+//! Finds the mistakes in a source that a verdict does not explain, and words all of the judger's hints. None quotes a
+//! case's data, so the submitter may see a hint even if all cases are secret.
 
 use judge_relay_judging::job::hints::{HintCode, ReportedHint, WORKS_ELSEWHERE};
-use judge_relay_judging::job::result::Kind;
 use judge_relay_judging::tokenizer;
 
 use super::prompts::Prompts;
@@ -20,7 +19,7 @@ pub enum Hint {
     /// The program asks for its input.
     Prompt,
     /// The text from the language's table.
-    Toolchain(String),
+    Toolchain { text: String, is_about_output: bool },
     /// In Java, more than one object buffers the standard input.
     SeveralReaders,
     /// In JavaScript, the lines that arrive between two questions are lost.
@@ -52,26 +51,6 @@ impl Hint {
         (!paths.is_empty()).then_some(Hint::FilesLeftOut(paths))
     }
 
-    pub fn may_explain(&self, kind: Kind) -> bool {
-        match self {
-            Hint::MainWithoutInt | Hint::MissingReader(_) => kind == Kind::RuntimeError,
-            Hint::Prompt => matches!(kind, Kind::WrongAnswer | Kind::PresentationError),
-            Hint::Toolchain(_) => kind != Kind::Accepted,
-            // The problem's tests may have passed only because they called the submission's class.
-            Hint::HiddenClass { .. } => true,
-            // These say what the judger did, which matters for any result.
-            Hint::FilesLeftOut(_)
-            | Hint::MainRenamed
-            | Hint::PackageIgnored
-            | Hint::MacroUndefined
-            | Hint::CompilerTimeout { .. } => true,
-            Hint::Include(_) => kind == Kind::CompileError,
-            Hint::SeveralReaders | Hint::LostLines | Hint::Path(_) | Hint::WorkingFolder(_) => {
-                !matches!(kind, Kind::Accepted | Kind::CompileError)
-            }
-        }
-    }
-
     pub fn reported(&self) -> ReportedHint {
         ReportedHint { code: self.code(), text: self.text() }
     }
@@ -80,7 +59,7 @@ impl Hint {
         match self {
             Hint::MainWithoutInt => HintCode::MainWithoutInt,
             Hint::Prompt => HintCode::Prompt,
-            Hint::Toolchain(_) => HintCode::Toolchain,
+            Hint::Toolchain { .. } => HintCode::Toolchain,
             Hint::SeveralReaders => HintCode::SeveralReaders,
             Hint::LostLines => HintCode::LostLines,
             Hint::MissingReader(_) => HintCode::MissingReader,
@@ -104,9 +83,10 @@ impl Hint {
             }
             Hint::Prompt => {
                 "your program prints a prompt before it reads, such as \"Name: \". A prompt is part of the output, \
-                 which must match the expected output. Remove it, unless the task asks for it."
+                 which must match the expected output. Remove it, or if the task asks for a prompt, use exactly its \
+                 words."
             }
-            Hint::Toolchain(text) => text,
+            Hint::Toolchain { text, .. } => text,
             Hint::SeveralReaders => &format!(
                 "{WORKS_ELSEWHERE} it seems to create more than one Scanner or reader on System.in, or to use one \
                  beside IO.readln. Here the input comes from a file, and the first one reads ahead and leaves \

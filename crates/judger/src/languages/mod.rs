@@ -16,6 +16,7 @@ mod precompiled;
 mod prompts;
 mod python;
 mod recipe;
+mod relevance;
 mod retry;
 mod rust;
 mod specifics;
@@ -39,6 +40,7 @@ pub use self::java::libraries;
 pub use self::precompiled::{BuildPlan, Precompiled};
 use self::recipe::Request;
 pub use self::recipe::{Recipe, names_compile_time};
+pub use self::relevance::Observed;
 use self::table::Tables;
 use crate::content::Content;
 use crate::sandbox::PROGRAM;
@@ -201,8 +203,9 @@ impl Language {
     }
 
     fn toolchain_hint(&self, source: &str) -> Option<Hint> {
-        let text = &self.tables.long_form.hint.text;
-        (!text.is_empty() && self.needs_hint.is_match(source)).then(|| Hint::Toolchain(text.clone()))
+        let table::Hint { text, is_about_output, .. } = &self.tables.long_form.hint;
+        (!text.is_empty() && self.needs_hint.is_match(source))
+            .then(|| Hint::Toolchain { text: text.clone(), is_about_output: *is_about_output })
     }
 
     /// Whether the operator's file defines or changes it.

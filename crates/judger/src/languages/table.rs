@@ -91,7 +91,7 @@ pub struct Table {
     #[serde(default)]
     pub uncaught_exception: Vec<String>,
     /// `hint.text` is a note to show when a program fails, and `hint.if_source` is a regular expression that the source
-    /// must match for the note to appear.
+    /// must match for the note to appear. With `hint.is_about_output = true`, it appears only if the output is wrong.
     #[serde(default)]
     pub hint: Hint,
     /// The patterns behind the hint about prompts. `prompts.prints` lists statements that only print a literal, such as
@@ -109,6 +109,7 @@ pub struct Hint {
     pub text: String,
     /// A regular expression. The empty one matches every source.
     pub if_source: String,
+    pub is_about_output: bool,
 }
 
 fn one() -> f64 {

@@ -10,6 +10,7 @@ fn a_hint_comes_with_the_verdict_that_it_explains() {
     for (language, source, kind, hint) in [
         ("c", void_main(r#"printf("%d\n", 6);"#).as_str(), "RuntimeError", Some("main must return int")),
         ("c", void_main(r#"puts("7"); exit(0);"#).as_str(), "WrongAnswer", None),
+        ("c", void_main("abort();").as_str(), "RuntimeError", None),
         ("python", "print(3 * int(input('Number: ')))", "WrongAnswer", Some("prompt")),
         ("python", "print(3 * int(input(' ')))", "PresentationError", Some("prompt")),
         ("python", "input('6')", "Accepted", None),
@@ -18,5 +19,10 @@ fn a_hint_comes_with_the_verdict_that_it_explains() {
         let result = rig.expect(&job(language, source, &[("2", "6")]), kind);
         let message = result["extra"]["user"]["compileMessage"].as_str().unwrap_or_default();
         assert!(hint.map_or(message.is_empty(), |hint| message.contains(hint)), "{source}: {message}");
+    }
+    let asks = "print(int(input('Number: ')) + 4)";
+    for cases in [&[("3", "Number: 9")][..], &[("2", "Number: 6"), ("3", "Number: 9")]] {
+        let result = rig.judge(&job("python", asks, cases));
+        assert!(!result.to_string().contains("prompt"), "{result}");
     }
 }

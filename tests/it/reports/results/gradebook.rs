@@ -253,7 +253,7 @@ pub(super) async fn an_expected_prompt_is_not_blamed(site: &TestApp<Processes>) 
     teacher.write("all.zip", zip_of(&[(path("Ann_1", "a.py"), "print(3 * int(input('Number: ')))")]));
     let report = teacher.report(0, "all.zip --platform moodle --feedback feedback.zip --write-zeros");
     assert_eq!(report["hand_ins"][0]["remark"], "wrong answer");
-    assert!(teacher.feedback("Ann_1").contains("prints a prompt"));
+    assert!(!teacher.feedback("Ann_1").contains("prints a prompt"));
 }
 
 /// The command grades Ann first, and the route Bob.
