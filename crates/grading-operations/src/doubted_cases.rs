@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
 use judge_relay_grading::grades::warning::Warning;
+use judge_relay_grading::projects::graded::fingerprint;
 use judge_relay_judging::job::result::{Difference, Excerpt, Explanation};
 use judge_relay_operations::common::retry::operate_again;
 use judge_relay_operations::problems::cases::{self, ProblemCase};
@@ -19,6 +20,7 @@ use super::options::{Observer, Progress};
 use super::report::GradedProblem;
 use super::verdicts;
 
+/// A wrong driver or limit fails any number of cases, so a few examples are enough. A suspect case is always shown.
 const CASES_MAX: usize = 3;
 const UNREADABLE: &str = "the cases in doubt couldn't be read, so this report doesn't show them. Grade again to retry";
 
@@ -63,17 +65,9 @@ async fn try_read(session: Session<'_>, version_id: Uuid, warnings: &[Warning]) 
     let mut doubted: Vec<DoubtedCase> = Vec::new();
     let mut explanations = BTreeMap::new();
     for warning in warnings {
-        let (cases, model, hand_ins) = match warning {
-            Warning::ModelIsWrong { model, cases } | Warning::ModelFails { model, cases } => {
-                (cases, Some(model), &[][..])
-            }
-            Warning::FewAccepted { failures, .. }
-            | Warning::DriverIsUnproven { failures, .. }
-            | Warning::NobodyEarns { failures } => (&failures.cases, None, &failures.submissions[..]),
-            _ => continue,
-        };
-        for number in cases.iter().map(|case| case.number) {
-            if doubted.len() == CASES_MAX || doubted.iter().any(|one| one.case.number == number) {
+        for number in warning.cases().iter().map(|case| case.number) {
+            let has_room = doubted.len() < CASES_MAX || matches!(warning, Warning::SuspectCase { .. });
+            if !has_room || doubted.iter().any(|one| one.case.number == number) {
                 continue;
             }
             let read = async || cases::read(session, &find_by_id(session, version_id).await?, number).await;
@@ -82,30 +76,42 @@ async fn try_read(session: Session<'_>, version_id: Uuid, warnings: &[Warning]) 
                 Err(OperationError::NotFound(_) | OperationError::NotNow(_)) => return Ok(doubted),
                 other => other?,
             };
-            let submissions = match model {
-                Some(model) => Vec::from_iter(model.submission_id),
-                None => hand_ins.iter().filter(|(_, failed)| failed.contains(&number)).map(|(id, _)| *id).collect(),
-            };
+            let (model, submissions) = witnesses(warning, number);
             for id in &submissions {
                 if let Entry::Vacant(unread) = explanations.entry(*id) {
                     unread.insert(Details::for_operators(&verdicts::read_report(session, *id).await?).explanations);
                 }
             }
             let printed = common_output(submissions.iter().flat_map(|id| &explanations[id]), number);
-            doubted.push(DoubtedCase { case, model: model.map(|model| model.path.clone()), printed });
+            doubted.push(DoubtedCase { case, model, printed });
         }
     }
     Ok(doubted)
+}
+
+/// The submissions that fail one of the warning's cases, with the path if they're a model solution's.
+fn witnesses(warning: &Warning, number: usize) -> (Option<String>, Vec<Uuid>) {
+    match warning {
+        Warning::ModelIsWrong { model, .. } | Warning::ModelFails { model, .. } => {
+            (Some(model.path.clone()), Vec::from_iter(model.submission_id))
+        }
+        Warning::FewAccepted { failures, .. }
+        | Warning::DriverIsUnproven { failures, .. }
+        | Warning::NobodyEarns { failures } => {
+            let failing = failures.submissions.iter().filter(|(_, failed)| failed.contains(&number));
+            (None, failing.map(|(id, _)| *id).collect())
+        }
+        Warning::SuspectCase { failed, .. } => (None, failed.clone()),
+        Warning::Faulty { .. } | Warning::Unverified { .. } | Warning::GradesWithheld(_) => (None, Vec::new()),
+    }
 }
 
 fn common_output<'a>(explanations: impl Iterator<Item = &'a Explanation>, number: usize) -> Option<CommonOutput> {
     let mut outputs = BTreeMap::new();
     let mut total = 0;
     for explanation in explanations.filter(|one| one.case == number) {
-        let Some(output) = explanation.output.clone() else { continue };
+        let Some((output, key)) = explanation.output.clone().zip(fingerprint(explanation)) else { continue };
         let difference = explanation.difference.clone();
-        // Long outputs may only differ after their excerpts.
-        let key = (output.text.trim_end().to_owned(), difference.as_ref().map(|at| (at.line, at.received.clone())));
         outputs.entry(key).or_insert(CommonOutput { output, difference, count: 0, total: 0 }).count += 1;
         total += 1;
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use judge_relay_grading::grades::evidence::Evidence;
-use judge_relay_grading::grades::proof::{Batch, Condition, missing_conditions};
+use judge_relay_grading::grades::proof::{Batch, Condition, missing_conditions, suspect_cases};
 use judge_relay_grading::grades::warning::{Warning, explain};
 use judge_relay_grading::projects::graded::Withheld;
 use judge_relay_operations::common::retry::again;
@@ -57,7 +57,8 @@ async fn record(
     audit::record(&mut *pool.get().await?, &action).await
 }
 
-/// Withholds grades, and returns the warnings that say why.
+/// Withholds grades, and returns the warnings that say why. It also warns of suspect cases, if the judge's reports
+/// have been read.
 pub(super) fn withhold(batches: &mut [Batch], evidence: &Evidence) -> Vec<Warning> {
     let mut of_problem = BTreeSet::new();
     let mut of_downloads = Vec::new();
@@ -70,8 +71,8 @@ pub(super) fn withhold(batches: &mut [Batch], evidence: &Evidence) -> Vec<Warnin
         }
         of_problem.extend(missing);
     }
-    let mut withheld = Vec::from_iter(batches.iter().flat_map(Batch::current));
-    withheld.retain(|one| one.withheld == Some(Withheld::Unproven));
+    let current = Vec::from_iter(batches.iter().flat_map(Batch::current));
+    let withheld = Vec::from_iter(current.iter().copied().filter(|one| one.withheld == Some(Withheld::Unproven)));
     let mut warnings = Vec::new();
     // A model solution can fail both the problem and its driver.
     for warning in of_problem.iter().flat_map(|condition| explain(condition, &withheld, evidence)) {
@@ -80,6 +81,11 @@ pub(super) fn withhold(batches: &mut [Batch], evidence: &Evidence) -> Vec<Warnin
         }
     }
     warnings.extend(of_downloads);
+    for suspect in suspect_cases::find(&current, evidence) {
+        if !warnings.iter().flat_map(Warning::cases).any(|case| suspect.cases().contains(case)) {
+            warnings.push(suspect);
+        }
+    }
     warnings.extend((!withheld.is_empty()).then_some(Warning::GradesWithheld(withheld.len())));
     warnings
 }

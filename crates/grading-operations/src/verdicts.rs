@@ -3,7 +3,7 @@
 use judge_relay_grading::projects::causes::{Diagnosis, FailedCase, Symptoms};
 use judge_relay_grading::projects::driver_errors::DriverFiles;
 use judge_relay_grading::projects::failure::Failure;
-use judge_relay_grading::projects::graded::{CaseResult, Graded, Withheld};
+use judge_relay_grading::projects::graded::{CaseResult, Graded, Withheld, fingerprint};
 use judge_relay_judging::job::hints::ReportedHint;
 use judge_relay_judging::job::result::CheckerFailure;
 use judge_relay_operations::common::retry::{again, until};
@@ -88,6 +88,7 @@ pub(super) fn explain(result: &mut Graded, report: &Value, driver: Option<Driver
         return;
     }
     let Details { cases, compile_message, explanations, .. } = Details::for_operators(report);
+    result.wrong_outputs = explanations.iter().filter_map(|one| Some((one.case, fingerprint(one)?))).collect();
     let compile_message = compile_message.unwrap_or_default();
     let error_output = explanations.first().map(|first| first.error_output.text.clone()).unwrap_or_default();
     let verdict = result.verdict.as_deref().unwrap_or_default();

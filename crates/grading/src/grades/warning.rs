@@ -1,7 +1,8 @@
-//! Tells the teacher why grades are withheld. Students never see this, because it names secret cases and quotes drivers.
+//! Tells the teacher why the problem may be wrong. Students never see this, because it names secret cases and quotes
+//! drivers.
 
 use std::collections::BTreeMap;
-use std::fmt;
+use std::{fmt, slice};
 
 use judge_relay_judging::Verdict;
 use uuid::Uuid;
@@ -53,6 +54,13 @@ pub enum Warning {
         failures.submissions.len()
     )]
     NobodyEarns { failures: Failures },
+    /// It withholds no grade. `failed` are the submissions of the hand-ins that fail the case.
+    #[error(
+        "case {case} may be wrong: {} of {total} hand-ins fail it, {agreeing} of them with the same output, and no \
+         model solution passes it. Check its input and its expected output",
+        failed.len()
+    )]
+    SuspectCase { case: NamedCase, failed: Vec<Uuid>, agreeing: usize, total: usize },
     #[error("grades withheld: {0}. Upload a correction, or confirm that the problem is right with --write-zeros")]
     GradesWithheld(usize),
 }
@@ -163,6 +171,18 @@ impl Failures {
 }
 
 impl Warning {
+    /// The cases that it asks the teacher to check.
+    pub fn cases(&self) -> &[NamedCase] {
+        match self {
+            Warning::ModelIsWrong { cases, .. } | Warning::ModelFails { cases, .. } => cases,
+            Warning::FewAccepted { failures, .. }
+            | Warning::DriverIsUnproven { failures, .. }
+            | Warning::NobodyEarns { failures } => &failures.cases,
+            Warning::SuspectCase { case, .. } => slice::from_ref(case),
+            Warning::Faulty { .. } | Warning::Unverified { .. } | Warning::GradesWithheld(_) => &[],
+        }
+    }
+
     /// What a compiler, a program or the verification said.
     pub fn details(&self) -> Option<String> {
         let details = match self {
@@ -175,7 +195,7 @@ impl Warning {
             Warning::FewAccepted { failures, .. }
             | Warning::DriverIsUnproven { failures, .. }
             | Warning::NobodyEarns { failures } => failures.to_string(),
-            Warning::GradesWithheld(_) => return None,
+            Warning::SuspectCase { .. } | Warning::GradesWithheld(_) => return None,
         };
         Some(details.trim_end().to_owned()).filter(|details| !details.is_empty())
     }

@@ -1,8 +1,11 @@
 //! The result of one try, or of a hand-in.
 
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::PathBuf;
 
 use judge_relay_judging::Verdict;
+use judge_relay_judging::job::result::Explanation;
 use judge_relay_judging::problem::scoring::Points;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -52,6 +55,8 @@ pub struct Graded {
     pub language: String,
     /// Empty if it has not compiled, or if retention has deleted the judge's report.
     pub cases: Vec<CaseResult>,
+    /// The [`fingerprint`] of the output in each failed case that the judge has explained, by the case's number.
+    pub wrong_outputs: BTreeMap<usize, u64>,
     pub failure: Failure,
     pub withheld: Option<Withheld>,
     /// Whether the verdict is from an older version of the problem, and counts because the teacher has kept it.
@@ -64,6 +69,15 @@ pub struct Graded {
     /// Names the start, if the teacher may expect another one.
     pub choice: Option<String>,
     pub diagnosis: Diagnosis,
+}
+
+/// It's equal for two programs that print the same in a case. `None` if the judge didn't keep the output.
+pub fn fingerprint(Explanation { output, difference, .. }: &Explanation) -> Option<u64> {
+    let mut hasher = DefaultHasher::new();
+    output.as_ref()?.text.trim_end().lines().for_each(|line| line.trim_end().hash(&mut hasher));
+    // Long outputs may only differ after their excerpts.
+    difference.as_ref().map(|at| (at.line, at.received.as_deref().map(str::trim_end))).hash(&mut hasher);
+    Some(hasher.finish())
 }
 
 impl Graded {

@@ -133,6 +133,7 @@ async fn the_whole_class_is_judged() {
             &a_replaced_verdict_is_read_again,
             &a_changing_verdict_gives_no_grade,
             &a_wrong_case_is_named,
+            &a_suspect_case_is_shown_and_withholds_nothing,
             &a_hard_case_is_not_blamed,
             &each_case_gets_its_own_cause,
             &an_unticked_verdict_counts_until_the_next_version,
@@ -174,10 +175,10 @@ async fn a_wrong_case_is_named(site: &TestApp<Processes>) {
     let class = Class::new(site, &[("hidden.in", "400400"), ("hidden.out", "700700")]).await;
     let programs = [&["n = int(input())\nprint(4 if n == 2 else 700700)"][..], &[TWICE; 9], &[PLUS_TWO]].concat();
     let report = class.grade(&download("a.py", &programs[..10]), "").await;
-    assert_eq!(json!([report["warnings"], report["unchecked"]["expected_outputs"]]), json!([[], true]));
-    assert_eq!(report["doubted_cases"], json!([]));
+    assert_eq!(json!([report["unproven"], report["unchecked"]["expected_outputs"]]), json!([false, true]));
     let report = class.grade(&download("a.py", &programs), "").await;
     assert!(report["warnings"][0].to_string().contains("(1 of 11)"), "{report}");
+    assert!(!report["warnings"].to_string().contains("may be wrong"), "the case is named twice: {report}");
     assert!(report["problem_warnings"][0]["details"].to_string().contains("10 of 11 hand-ins fail: 2 (hidden)"));
     assert_eq!(column(&report, "grade"), json!(vec![Value::Null; 11]));
     assert!(!files_of(&report).contains("Feedback for"));
@@ -196,6 +197,22 @@ async fn a_wrong_case_is_named(site: &TestApp<Processes>) {
     let report = class.grade(&download("a.py", &programs), "").await;
     assert_eq!(json!([report["unproven"], report["doubted_cases"]]), json!([true, []]));
     assert!(report["warnings"].to_string().contains("the cases in doubt couldn't be read"), "{report}");
+}
+
+async fn a_suspect_case_is_shown_and_withholds_nothing(site: &TestApp<Processes>) {
+    let class = Class::new(site, &WRONG_CASE).await;
+    let fresh = class.grade(&download("a.py", &[TWICE, TWICE, PLUS_TWO, "print(3 * int(input()) - 2)"]), "").await;
+    let stored =
+        site.read(&format!("/v1/admin/problems/{0}/gradings/report?course_id={0}", class.id), "operator").await;
+    assert_eq!(json!([fresh["unproven"], stored["unproven"]]), json!([false, false]));
+    assert!(!files_of(&fresh).contains("hidden"));
+    let shown = site.print(&["gradings", "--json", "show", &class.id, "--course", &class.id]).parse().unwrap();
+    for report in [fresh, stored, shown] {
+        let warning = report["problem_warnings"][0]["text"].as_str().unwrap_or_default();
+        assert!(warning.starts_with("case 2 (hidden) may be wrong: 3 of 4 hand-ins fail it, 2 of them"), "{report}");
+        assert_eq!(doubted_cases(&report), json!([["3", "7", null, "6", 2, 3]]));
+        assert_eq!(column(&report, "grade"), json!([5.0, 5.0, 5.0, 10.0]));
+    }
 }
 
 async fn a_hard_case_is_not_blamed(site: &TestApp<Processes>) {

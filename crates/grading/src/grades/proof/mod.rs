@@ -1,5 +1,6 @@
 //! No grades until the problem is proven. A wrong problem gives every student a wrong verdict that looks reliable.
 
+pub mod suspect_cases;
 #[cfg(test)]
 mod tests;
 
