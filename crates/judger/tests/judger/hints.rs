@@ -21,8 +21,9 @@ fn a_hint_comes_with_the_verdict_that_it_explains() {
         assert!(hint.map_or(message.is_empty(), |hint| message.contains(hint)), "{source}: {message}");
     }
     let asks = "print(int(input('Number: ')) + 4)";
-    for cases in [&[("3", "Number: 9")][..], &[("2", "Number: 6"), ("3", "Number: 9")]] {
-        let result = rig.judge(&job("python", asks, cases));
+    let cases = [("2", "Number: 6"), ("3", "Number: 9")];
+    for (cases, kinds) in [(&cases[1..], "WrongAnswer"), (&cases[..], "Accepted WrongAnswer")] {
+        let result = rig.expect(&job("python", asks, cases), kinds);
         assert!(!result.to_string().contains("prompt"), "{result}");
     }
 }
