@@ -4,6 +4,7 @@ use chrono::{DateTime, Utc};
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use judge_relay_base::table::{Layout, table_or_shorter};
+use judge_relay_judging::problem::scoring::rounded;
 pub(super) use judge_relay_operations::reports::plain_text::named;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::reports::journey::SubmissionRow;
@@ -159,7 +160,7 @@ pub(super) fn submissions(rows: &[SubmissionRow]) -> String {
 type Column = (&'static str, fn(&SubmissionRow) -> String);
 
 fn verdict_cell(row: &SubmissionRow) -> String {
-    with_score(row.verdict.as_ref(), row.score) + row.excluded_at.map_or("", |_| " (excluded)")
+    with_score(row.verdict.as_ref(), row.score.map(rounded)) + row.excluded_at.map_or("", |_| " (excluded)")
 }
 
 /// State and verdict in one cell.

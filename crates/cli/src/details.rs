@@ -2,6 +2,7 @@
 
 use judge_relay_base::visible;
 use judge_relay_judging::job::result::CheckerFailure;
+use judge_relay_judging::problem::case_title;
 use judge_relay_operations::reports::plain_text::{excerpt, text_of_details};
 use judge_relay_operations::reports::submissions::details::Details;
 use judge_relay_operations::{Outcome, Session};
@@ -31,7 +32,8 @@ pub(super) async fn add(session: Session<'_>, journey: &Journey, output: &mut Co
 pub(super) fn add_checker_failure(failure: Option<&CheckerFailure>, output: &mut CommandOutput) {
     let Some(failure) = failure else { return };
     let CheckerFailure { program, message, error_output, case } = failure;
-    let place = case.as_ref().map(|case| format!(" in case {}", case.name)).unwrap_or_default();
+    let title = case.as_ref().map(|case| case_title(case.number, Some(&case.name)));
+    let place = title.map(|title| format!(" in case {title}")).unwrap_or_default();
     let mut lines = vec![visible::line(&format!("the {program} has failed{place}, hidden from contestants"))];
     lines.push(format!("  {}", visible::line(message)));
     lines.push(excerpt("its error output", "its end", error_output));

@@ -4,6 +4,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use judge_relay_judging::problem::scoring::rounded;
 use judge_relay_operations::common::fields::parse_id;
 use judge_relay_operations::common::shell;
 use judge_relay_operations::reports::submissions::SubmissionSummary;
@@ -242,7 +243,7 @@ impl Story {
         if let Some(groups) = &summary.groups {
             verdict += &format!(", score {}", scores::by_group(groups));
         } else if let Some((score, max_score)) = summary.score.zip(summary.max_score) {
-            verdict += &format!(", score {score} of {max_score}");
+            verdict += &format!(", score {} of {}", rounded(score), rounded(max_score));
         }
         if summary.disqualified {
             verdict += ", excluded: the user is disqualified";
@@ -297,7 +298,7 @@ fn history(timeline: &[TimelineEvent], with_delivery: bool) -> String {
 fn judging_row(judging: &Judging) -> Vec<String> {
     let passed = judging.cases.iter().filter(|result| *result == "accepted").count();
     let patch = judging.is_patched.then(|| format!("patch {}", judging.patch_parts.join(", ")));
-    let verdict = judging.verdict.as_ref().map(|verdict| scores::with_score(Some(verdict), judging.score));
+    let verdict = judging.verdict.as_ref().map(|verdict| scores::with_score(Some(verdict), judging.score.map(rounded)));
     let cells = [
         Some(judging.generation.to_string()),
         verdict.or_else(|| judging.state.as_ref().map(ToString::to_string)),

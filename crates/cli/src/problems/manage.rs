@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use judge_relay_base::visible;
+use judge_relay_judging::problem::case_title;
 use judge_relay_operations::common::shell;
 use judge_relay_operations::problems::cases::{self, CaseFile};
 use judge_relay_operations::problems::manage::{self, DeletionPreview, SetLimits};
@@ -48,10 +49,12 @@ pub(super) async fn set(session: Session<'_>, arguments: &LimitArguments) -> Out
 
 pub(super) async fn case(session: Session<'_>, of: &VersionArguments, case: &str) -> Outcome<CommandOutput> {
     let version = report::find(session, &of.id, of.number).await?;
-    let named = version.definition.cases.iter().position(|name| name == case).map(|index| index + 1);
-    let number = named.or_else(|| case.parse().ok()).ok_or(OperationError::NotFound("case"))?;
+    let names = &version.definition.cases;
+    let numbered = case.parse().ok().filter(|number| (1..=names.len()).contains(number));
+    let named = || names.iter().position(|name| name == case).map(|index| index + 1);
+    let number = numbered.or_else(named).ok_or(OperationError::NotFound("case"))?;
     let case = cases::read(session, &version, number).await?;
-    let title = format!("Case {number} of version {}: {}", case.version, visible::line(&case.name));
+    let title = format!("Case {} of version {}", visible::line(&case_title(number, Some(&case.name))), case.version);
     let download = shell::command_on(&format!("problems download --number {}", case.version), &of.id, session.tenant);
     let text =
         [title, file_text("input", &case.input, &download), file_text("answer", &case.answer, &download)].join("\n\n");

@@ -61,7 +61,7 @@ enum Verb {
     Case {
         #[command(flatten)]
         version: VersionArguments,
-        /// The case's name or, if no name matches, its number, counting from 1.
+        /// The case's number, counting from 1, or its name if no case has that number.
         case: String,
     },
     /// Download a version as a zip.

@@ -3,6 +3,8 @@
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use judge_relay_judging::problem::case_title_among;
+use judge_relay_judging::problem::scoring::rounded;
 use judge_relay_operations::common::shell;
 use judge_relay_operations::problems::report;
 use judge_relay_operations::problems::verify::{self, CompileFailure, StartVerification, Trial, Verification};
@@ -81,7 +83,7 @@ pub(super) async fn verify(session: Session<'_>, arguments: &Arguments) -> Outco
         (None, false) => {}
     }
     let verified = Verified { verification, stored_version };
-    Ok(CommandOutput::of(&verified, text(&verified), verified.verification.passed))
+    Ok(CommandOutput::of(&verified, text(&verified, &version.definition.cases), verified.verification.passed))
 }
 
 /// What the test of a problem's checker and interactor has found.
@@ -131,9 +133,9 @@ async fn follow(session: Session<'_>, started: Verification, wait: Duration) -> 
     waiting::until_explained(poll, explain).await
 }
 
-fn text(Verified { verification: verified, stored_version }: &Verified) -> String {
+fn text(Verified { verification: verified, stored_version }: &Verified, case_names: &[String]) -> String {
     let Verification { solutions, skipped, slowest_accepted, version, .. } = verified;
-    let mut lines: Vec<String> = solutions.iter().map(describe).collect();
+    let mut lines: Vec<String> = solutions.iter().map(|trial| describe(trial, case_names)).collect();
     lines.extend(skipped.iter().map(|one| format!("skipped  {}: {}", one.path, one.reason)));
     if let Some(Trial { path, time_ms: Some(time_ms), time_limit_ms, .. }) = slowest_accepted {
         lines.push(format!("Slowest accepted: {time_ms} ms of {time_limit_ms} ms, {path}."));
@@ -156,12 +158,13 @@ fn text(Verified { verification: verified, stored_version }: &Verified) -> Strin
     lines.join("\n")
 }
 
-fn describe(trial: &Trial) -> String {
+fn describe(trial: &Trial, case_names: &[String]) -> String {
     let outcome = if trial.agrees { "agrees " } else { "DIFFERS" };
     let mut text = format!("{outcome}  {}: {}", trial.path, trial.verdict.map_or("no verdict", |one| one.as_str()));
-    text.extend(trial.failing_case.as_ref().map(|case| format!(" in {case}")));
+    text.extend(trial.failing_case.as_ref().map(|case| format!(" in case {}", case_title_among(case_names, case))));
     text.extend(trial.time_ms.map(|time| format!(", {time} ms")));
-    text.extend(trial.score.zip(trial.max_score).map(|(score, most)| format!(", {score} of {most} points")));
+    let points = trial.score.map(rounded).zip(trial.max_score.map(rounded));
+    text.extend(points.map(|(score, most)| format!(", {score} of {most} points")));
     let details = trial.message.iter().chain(&trial.error_output).filter(|_| !trial.agrees);
     text.extend(details.flat_map(|detail| detail.lines()).map(|line| format!("\n         {line}")));
     text

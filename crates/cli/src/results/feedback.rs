@@ -6,6 +6,7 @@ use std::path::Path;
 
 use judge_relay_base::visible;
 use judge_relay_grading::output_file::replace;
+use judge_relay_judging::problem::scoring::rounded;
 use judge_relay_operations::reports::plain_text::{text_of_points, text_of_submission};
 use judge_relay_operations::reports::results::feedback;
 use judge_relay_operations::reports::results::{ResultRow, ResultTable};
@@ -65,7 +66,7 @@ fn safe_name(id: &str) -> String {
 async fn text_of_user(session: Session<'_>, results: &ResultTable, row: &ResultRow) -> Outcome<String> {
     let mut text = format!("Feedback for {}\n", named(&row.user_id, row.user_name.as_deref()));
     if let Some(score) = row.score {
-        text += &format!("total points: {score}\n");
+        text += &format!("total points: {}\n", rounded(score));
     }
     for problem in &results.problems {
         text += &format!("\n== {} ==\n", named(&problem.problem_id, problem.problem_name.as_deref()));

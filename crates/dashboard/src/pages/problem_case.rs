@@ -3,6 +3,7 @@
 use judge_relay_api::admin::id_in;
 use judge_relay_api::auth::Permission;
 use judge_relay_api::error::ApiError;
+use judge_relay_judging::problem::case_title;
 use judge_relay_operations::problems::cases::{self, CaseFile};
 use judge_relay_operations::problems::report;
 use maud::{Markup, html};
@@ -20,11 +21,12 @@ pub(super) async fn page(context: &PageContext, id: &str, case: &str) -> Result<
     let version = report::find_by_id(session, id_in(id, "version of a problem")?).await?;
     let case = cases::read(session, &version, case.parse().map_err(|_| ApiError::NotFound("case"))?).await?;
     let to_case = |number: usize| context.to(&format!("problems/{id}/cases/{number}"));
+    let title = case_title(case.number, Some(&case.name));
     let body = html! {
         div.lead {
             div {
                 h1 {
-                    (context.label(L::ProblemCase)) " " (verbatim(&case.name))
+                    (context.label(L::ProblemCase)) " " (verbatim(&title))
                     @if case.sample { " " span.badge { (context.label(L::ProblemSample)) } }
                 }
                 a href=(context.to(&format!("problems/{id}"))) {
@@ -41,7 +43,7 @@ pub(super) async fn page(context: &PageContext, id: &str, case: &str) -> Result<
         (file(context, L::ProblemCaseInput, &case.input))
         (file(context, L::ProblemCaseAnswer, &case.answer))
     };
-    Ok(Page::still(&case.name, body))
+    Ok(Page::still(&title, body))
 }
 
 /// Links a text to the case with this number, if the problem was uploaded and the reader may see its data.

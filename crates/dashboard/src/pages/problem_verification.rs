@@ -2,6 +2,7 @@
 
 use judge_relay_api::error::ApiError;
 use judge_relay_judging::problem::Label;
+use judge_relay_judging::problem::case_title_among;
 use judge_relay_judging::problem::difference::Subject;
 use judge_relay_operations::problems::report::{ProblemReport, ProblemVersion};
 use judge_relay_operations::problems::verify::{self, Trial, Verification};
@@ -39,7 +40,7 @@ pub(super) async fn section(
             @if let Some(open) = newest.as_ref().filter(|_| is_open) { (stop_button(context, open)) }
         }
         @match &newest {
-            Some(verification) => (results(context, verification, is_current)),
+            Some(verification) => (results(context, verification, &report.cases, is_current)),
             None if shown.solution_count > 0 => p.quiet { (unverified(context, report).await?) },
             None => p.quiet { (context.label(L::NothingToVerify)) " " code { "submissions/accepted/" } },
         }
@@ -85,7 +86,7 @@ pub(super) fn warnings(context: &PageContext, verification: &Verification) -> Ma
     html! { @for warning in &verification.warnings { p.verification-warning { (context.message(warning)) } } }
 }
 
-fn results(context: &PageContext, verification: &Verification, is_current: bool) -> Markup {
+fn results(context: &PageContext, verification: &Verification, case_names: &[String], is_current: bool) -> Markup {
     let judged = verification.solutions.len();
     let total = judged + verification.waiting.len();
     let agreeing = verification.solutions.iter().filter(|trial| trial.agrees).count();
@@ -107,7 +108,7 @@ fn results(context: &PageContext, verification: &Verification, is_current: bool)
             }
         }
         (warnings(context, verification))
-        (table(context, verification))
+        (table(context, verification, case_names))
     }
 }
 
@@ -120,13 +121,13 @@ fn store_form(context: &PageContext, verification: &Verification, time_ms: u32) 
     }
 }
 
-fn table(context: &PageContext, verification: &Verification) -> Markup {
+fn table(context: &PageContext, verification: &Verification, case_names: &[String]) -> Markup {
     let columns = [L::ProblemSolution, L::ExpectedVerdict, L::Verdict, L::CaseTime];
     let unjudged = if verification.finished { L::Stopped } else { L::ResultUnjudged };
     html! { div.scroll data-key="solutions" { table.cards {
         thead { tr { @for label in columns { th { (context.label(label)) } } } }
         tbody {
-            @for trial in &verification.solutions { (judged(context, trial)) }
+            @for trial in &verification.solutions { (judged(context, trial, case_names)) }
             @for solution in &verification.waiting { tr data-key=(solution.path) {
                 td { (verbatim(&solution.path)) }
                 td { (context.label(expected(solution.expected))) }
@@ -143,7 +144,7 @@ fn table(context: &PageContext, verification: &Verification) -> Markup {
     } } }
 }
 
-fn judged(context: &PageContext, trial: &Trial) -> Markup {
+fn judged(context: &PageContext, trial: &Trial, case_names: &[String]) -> Markup {
     let details: Vec<&str> = trial.message.iter().chain(&trial.error_output).map(|text| text.trim_end()).collect();
     let has_details = !trial.agrees && !details.is_empty();
     html! { tr data-key=(trial.path) {
@@ -153,7 +154,7 @@ fn judged(context: &PageContext, trial: &Trial) -> Markup {
             (verdict(context, trial.verdict)) " " (scores::points(context, trial.score, trial.max_score)) " "
             @if !trial.agrees { span.alarm { (context.label(L::SolutionDiffers)) } }
             @if let Some(case) = &trial.failing_case {
-                small.below { (context.label(L::ProblemCase)) " " (verbatim(case)) }
+                small.below { (context.label(L::ProblemCase)) " " (verbatim(&case_title_among(case_names, case))) }
             }
             @if has_details {
                 div.error-output { div.scroll.capped { pre.code translate="no" { (details.join("\n")) } } }

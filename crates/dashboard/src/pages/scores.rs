@@ -1,6 +1,6 @@
 //! Scores: beside a verdict, and for each group of cases.
 
-use judge_relay_judging::problem::scoring::{GroupScore, Points, ScoreMode};
+use judge_relay_judging::problem::scoring::{self, GroupScore, Points, ScoreMode};
 use maud::{Markup, html};
 
 use crate::context::PageContext;
@@ -10,7 +10,7 @@ use crate::parts::{number, verbatim};
 /// Points with at most two decimals. The tooltip has the exact value.
 pub(super) fn rounded(points: impl Into<f64>) -> Markup {
     let exact: f64 = points.into();
-    let short = ((exact * 100.0).round() / 100.0).to_string();
+    let short = Points::try_from(exact).map_or(exact, |points| scoring::rounded(points).into()).to_string();
     let exact = exact.to_string();
     html! { @if short == exact { (exact) } @else { span title=(exact) { (short) } } }
 }

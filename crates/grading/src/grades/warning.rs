@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::{fmt, slice};
 
 use judge_relay_judging::Verdict;
+use judge_relay_judging::problem::case_title;
 use uuid::Uuid;
 
 use super::evidence::{Evidence, Solution};
@@ -211,8 +212,7 @@ fn in_words(verdict: Option<Verdict>) -> String {
 
 impl fmt::Display for NamedCase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let NamedCase { number, name } = self;
-        if *name == number.to_string() { write!(f, "{number}") } else { write!(f, "{number} ({name})") }
+        f.write_str(&case_title(self.number, Some(&self.name)))
     }
 }
 

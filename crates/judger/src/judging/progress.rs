@@ -168,7 +168,7 @@ impl Progress {
             return finish_without_score(job, GraderFailure::new(Kind::SystemRuntimeError, why.clone(), ""));
         }
         let mut finish = match self.failure_that_voids_score(job) {
-            Some(case) => all_failed(job, case.kind, &format!("in the case {}, {}", case.name, case.message)),
+            Some(case) => all_failed(job, case.kind, &format!("in case {}, {}", self.cases_done(), case.message)),
             None => self.finish.clone(),
         };
         finish.checker_failure.clone_from(&self.finish.checker_failure);

@@ -3,6 +3,7 @@
 //! A definition is stored as JSON and must open in every later version: add only fields with a default, and leave them
 //! out of the JSON while they have it. Unknown fields are refused, so that an older replica never judges by a part of the rules.
 
+mod case_title;
 pub mod credit;
 mod details;
 pub mod difference;
@@ -22,6 +23,7 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+pub use self::case_title::{case_title, case_title_among};
 pub use self::credit::CheckerPoints;
 pub use self::details::{Details, TimeRule};
 pub use self::expectation::{Expectation, UnmetExpectation};

@@ -3,6 +3,7 @@
 use chrono::SecondsFormat;
 use judge_relay_base::{table, visible};
 use judge_relay_judging::job::result::{Difference, ExceededLimit, Excerpt, Explanation};
+use judge_relay_judging::problem::case_title;
 use judge_relay_judging::problem::scoring::rounded;
 
 use super::results::ResultCell;
@@ -63,7 +64,7 @@ fn cases_for_student(cases: &[ReportedCase]) -> String {
         let amount = |number: &Option<serde_json::Number>| number.as_ref()?.as_f64();
         let is_waiting = case.limit == Some(ExceededLimit::WallTime);
         [
-            case.name.clone().unwrap_or_else(|| number.to_string()),
+            case_title(number, case.name.as_deref()),
             in_words(case.verdict) + if is_waiting { " (by the clock)" } else { "" },
             amount(&case.time).map(|ms| format!("{:.2} s", ms / 1e3)).unwrap_or_default(),
             amount(&case.memory).map(|bytes| format!("{:.1} MiB", bytes / MIB)).unwrap_or_default(),
@@ -100,7 +101,7 @@ fn cases(cases: &[ReportedCase], table: Table) -> String {
     };
     let rows = cases.iter().enumerate().map(|(at, case)| {
         vec![
-            case.name.clone().unwrap_or_else(|| (at + 1).to_string()),
+            case_title(at + 1, case.name.as_deref()),
             case.limit.map_or_else(|| case.verdict.to_owned(), |limit| format!("{} ({limit})", case.verdict)),
             figure(&case.time, 1.0),
             case.wall_time.map(|ms| ms.to_string()).unwrap_or_default(),
@@ -113,14 +114,14 @@ fn cases(cases: &[ReportedCase], table: Table) -> String {
 
 fn team_message(number: usize, case: &ReportedCase) -> Option<String> {
     let text = case.team_message.clone()?;
-    let name = case.name.clone().unwrap_or_else(|| number.to_string());
+    let name = case_title(number, case.name.as_deref());
     let remark = if case.is_team_message_secret() { ", hidden from contestants" } else { "" };
     let message = excerpt("message for the submitter", "its beginning", &Excerpt { text, truncated: false });
     Some(format!("case {}{remark}\n{message}", visible::line(&name)))
 }
 
 fn explanation(case: &ReportedCase, verdict: &str, explanation: &Explanation) -> String {
-    let name = case.name.clone().unwrap_or_else(|| explanation.case.to_string());
+    let name = case_title(explanation.case, case.name.as_deref());
     let mut head = vec![format!("case {name}: {verdict}")];
     head.extend(explanation.exit_code.map(|code| format!("exit code {code}")));
     head.extend(explanation.signal.iter().map(|name| format!("signal {name}")));

@@ -2,6 +2,7 @@
 
 use judge_relay_api::report::ReportedCase;
 use judge_relay_judging::job::result::ExceededLimit;
+use judge_relay_judging::problem::case_title;
 use judge_relay_operations::reports::submissions::details::adds_to_verdict;
 use judge_relay_operations::reports::submissions::judgings::Judging;
 use maud::{Markup, html};
@@ -58,7 +59,7 @@ pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Op
                     @let result = case.verdict;
                     // There can be a thousand rows, so the style sheet finds the cells by their place.
                     tr data-result=(result) {
-                        td { (problem_case::link(context, version, at + 1, &number_and_name(at + 1, case))) }
+                        td { (problem_case::link(context, version, at + 1, &verbatim(&case_title(at + 1, case.name.as_deref())))) }
                         td {
                             span.badge { (context.preferences.word(result)) }
                             @if result == "system_error" { " " code { (case.kind.as_deref().unwrap_or_default()) } }
@@ -84,11 +85,6 @@ fn team_message(context: &PageContext, case: &ReportedCase) -> Markup {
         (verbatim(text))
         @if case.is_team_message_secret() { small.below { (context.label(L::SecretCase)) } }
     } }
-}
-
-fn number_and_name(number: usize, case: &ReportedCase) -> Markup {
-    let name = case.name.as_ref().filter(|name| **name != number.to_string());
-    html! { (number) @if let Some(name) = name { " " small { (verbatim(name)) } } }
 }
 
 pub(super) fn message(case: &ReportedCase) -> Option<&str> {

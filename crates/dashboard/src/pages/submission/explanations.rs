@@ -4,6 +4,7 @@
 use judge_relay_api::report::ReportedCase;
 use judge_relay_base::visible::is_invisible;
 use judge_relay_judging::job::result::{CheckerFailure, Difference, Excerpt, Explanation, ProblemProgram};
+use judge_relay_judging::problem::case_title;
 use maud::{Markup, html};
 use uuid::Uuid;
 
@@ -20,7 +21,7 @@ pub(super) fn section(
     version: Option<Uuid>,
 ) -> Markup {
     let case = explanation.case.checked_sub(1).and_then(|index| cases.get(index));
-    let name = case.and_then(|case| case.name.clone()).unwrap_or_else(|| explanation.case.to_string());
+    let name = case_title(explanation.case, case.and_then(|case| case.name.as_deref()));
     let wrong_line = explanation.difference.as_ref().map(|difference| difference.line);
     let data = |title, excerpt: &Excerpt, wrong_line| {
         pane(context, title, L::OnlyItsBeginning, excerpt, &lines(&excerpt.text, wrong_line))
@@ -78,7 +79,10 @@ pub(in crate::pages) fn checker_failure(context: &PageContext, failure: Option<&
         section.sheet.explanation #checker-failure data-key="checker-failure" {
             h2 {
                 (context.label(title)) " "
-                @if let Some(case) = case { small { (context.label(L::ExplainedCase)) " " (verbatim(&case.name)) } " " }
+                @if let Some(case) = case {
+                    @let name = case_title(case.number, Some(&case.name));
+                    small { (context.label(L::ExplainedCase)) " " (verbatim(&name)) } " "
+                }
                 span.badge.warn { (context.label(L::SecretCase)) }
             }
             p lang="en" { (verbatim(message)) }

@@ -44,7 +44,7 @@ pub async fn read(session: Session<'_>, id: Uuid) -> Outcome<Option<Feedback>> {
     details.explanations.retain(|explanation| explanation.case.checked_sub(1).is_some_and(is_public));
     for (index, case) in details.cases.iter_mut().enumerate() {
         if !is_public(index) {
-            *case = secret_case(index, case.verdict);
+            *case = secret_case(case.verdict);
         }
     }
     if let Some(version) = judged_with.as_ref().filter(|version| is_closed || !version.details.is_open)
@@ -61,9 +61,9 @@ pub async fn read(session: Session<'_>, id: Uuid) -> Outcome<Option<Feedback>> {
 }
 
 /// Even the name of a case, or the time that it took, can reveal its input.
-fn secret_case(index: usize, verdict: &'static str) -> ReportedCase {
+fn secret_case(verdict: &'static str) -> ReportedCase {
     ReportedCase {
-        name: Some(format!("{} (secret)", index + 1)),
+        name: Some("secret".to_owned()),
         verdict,
         kind: None,
         time: None,
