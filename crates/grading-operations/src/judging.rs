@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 
 use judge_relay_grading::download::Download;
+use judge_relay_grading::download::file_types::Extensions;
 use judge_relay_grading::download::zips::Reader;
 use judge_relay_grading::grades::warning::Warning;
 use judge_relay_grading::hand_ins::files::Program;
@@ -187,7 +188,7 @@ impl HandIn<'_> {
         let Submitter { run, download, .. } = submitter;
         let mut result = HandInResult::default();
         if let Some(best) = self.plan.project.best() {
-            result.doubts = run.time.spend(|| self.doubts(&best, download)).await?;
+            result.doubts = run.time.spend(|| self.doubts(&best, download, &run.extensions)).await?;
             if run.options.with_feedback {
                 let bytes_max = run.options.limits.feedback_bytes / total;
                 result.feedback = feedback::read(run.session, &best, problem, bytes_max).await?;
@@ -198,14 +199,14 @@ impl HandIn<'_> {
         Ok(HandInResult { skipped: self.plan.skipped, standings: self.standings, ..result })
     }
 
-    fn doubts(&self, best: &Graded, download: &Download) -> Vec<Doubt> {
+    fn doubts(&self, best: &Graded, download: &Download, extensions: &Extensions) -> Vec<Doubt> {
         if best.is_accepted() {
             return Vec::new();
         }
         let inventory = Inventory::read(download.folder(), &self.programs[0], self.paths, download.encoding);
         let mut reader = Reader::new(download.encoding);
         let others = doubts::find(&self.plan.project, best, &inventory, &mut |path| reader.read(path));
-        unread::doubt(&self.plan.project, best, self.paths, download).into_iter().chain(others).collect()
+        unread::doubt(&self.plan.project, best, self.paths, download, extensions).into_iter().chain(others).collect()
     }
 
     async fn submit_next_try(&mut self, submitter: &Submitter<'_>) -> Outcome<()> {

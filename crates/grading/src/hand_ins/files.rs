@@ -23,6 +23,8 @@ pub struct Program {
     pub own_folder: Option<PathBuf>,
     /// Whether the teacher's pattern or a platform's has selected it.
     pub is_by_pattern: bool,
+    /// Whether the teacher's pattern asks for this very name, and not for any program.
+    pub is_named_by_pattern: bool,
 }
 
 #[derive(Default)]
@@ -79,7 +81,7 @@ pub fn find(download: &Download, is_language_given: bool, extensions: &Extension
         let (programs, others): (Vec<_>, Vec<_>) = files.into_iter().partition(is_program);
         for file in others {
             let why = if programs.is_empty() && !is_loose(&file) {
-                Skip::NoProgramOfUser
+                Skip::without_program(&file)
             } else if is_windows_litter(&file) {
                 Skip::Hidden
             } else if zips::is_zip(&file) || zips::split(&file).is_some() {
@@ -91,7 +93,7 @@ pub fn find(download: &Download, is_language_given: bool, extensions: &Extension
         }
         for file in programs {
             let own_folder = (zips::on_disk(&file).parent() != Some(folder)).then(|| PathBuf::from(&user));
-            found.programs.push(Program { user: user.clone(), name: None, file, own_folder, is_by_pattern: false });
+            found.programs.push(Program { user: user.clone(), file, own_folder, ..Program::default() });
         }
     }
     found

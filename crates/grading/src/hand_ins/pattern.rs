@@ -51,12 +51,14 @@ impl Pattern {
         let depth = own_folder(path, user).map(|own_folder| own_folder.matches('/').count());
         let parts = file.strip_prefix(folder).unwrap_or(file).iter();
         let own_folder = depth.filter(|depth| *depth < parts.clone().count()).map(|depth| parts.take(depth).collect());
+        let renamed = path.rsplit_once('.').map_or_else(|| format!("{path}x"), |(stem, end)| format!("{stem}x.{end}"));
         let program = Program {
             user: namesakes.user(user.as_str(), path),
             name,
             file: file.to_owned(),
             own_folder,
             is_by_pattern: true,
+            is_named_by_pattern: !is_archive(Path::new(path)) && !self.0.is_match(&renamed),
         };
         Ok(Match { program, hand_in: HandIn::of(path, user), chosen: None })
     }
@@ -214,11 +216,11 @@ fn add_user(
         if !zips::is_zip(&file) {
             files.push(file.clone());
             if is_archive(&file) {
-                found.skipped.push((file, Skip::Archive));
+                others.push((file, Skip::Archive));
             } else if takes_all || extensions.language_of(&file).is_some() {
                 found.programs.push(one.program);
             } else {
-                others.push((file, Skip::NoProgramOfUser));
+                others.push((file.clone(), Skip::without_program(&file)));
             }
             continue;
         }
@@ -229,7 +231,10 @@ fn add_user(
                 files.extend(members.into_iter().filter(|member| may_hide_program(member)));
                 others.push((file, why));
             }
-            Err(why) => found.skipped.push((file, why)),
+            Err(why) => {
+                files.push(file.clone());
+                others.push((file, why));
+            }
             Ok(members) => {
                 files.extend(members.iter().cloned());
                 for file in members {

@@ -8,6 +8,7 @@ pub mod failure;
 pub mod graded;
 pub mod inventory;
 mod names;
+mod notebooks;
 pub mod plan;
 pub mod problem_files;
 mod references;

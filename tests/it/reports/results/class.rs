@@ -142,7 +142,9 @@ async fn the_whole_class_is_judged() {
             &a_folder_around_the_download_changes_nothing,
             &canvas_students_get_their_names,
             &undecoded_bytes_withhold_only_a_failing_grade,
+            &an_unread_file_matters_only_if_it_could_be_the_hand_in,
             &a_students_name_is_never_guessed,
+            &a_case_has_one_number_everywhere,
         ],
     )
     .await;
@@ -316,6 +318,54 @@ async fn undecoded_bytes_withhold_only_a_failing_grade(site: &TestApp<Processes>
     assert!(remarks[2].to_string().contains("zip's encoding with --encoding"), "{remarks}");
     let report = class.grade(&download, "write_zeros=true&encoding=windows-1252").await;
     assert_eq!(column(&report, "grade"), json!([10.0, 10.0, 10.0, 0.0]));
+}
+
+async fn an_unread_file_matters_only_if_it_could_be_the_hand_in(site: &TestApp<Processes>) {
+    let class = Class::new(site, &[&RIGHT_CASE[..], &MODEL].concat()).await;
+    let notebook = |code| json!({"cells": [{"cell_type": "code", "source": [code]}]}).to_string().into_bytes();
+    let beside = [
+        ("ann", "a.ipynb", notebook(PLUS_TWO)),
+        ("bob", "a.ipynb", notebook(TWICE)),
+        ("cem", "all.zip", zip_of(&[("a.py", PLUS_TWO), ("report.pdf", "")])),
+        ("dee", "all.zip", zip_of(&[("a.py", TWICE)])),
+        ("eve", "all.rar", Vec::new()),
+    ];
+    let files = beside.iter().flat_map(|(user, name, content)| {
+        [(format!("{user}/a.py"), PLUS_TWO.as_bytes()), (format!("{user}/{name}"), &content[..])]
+    });
+    let download = zip_of(&Vec::from_iter(files));
+    let report = class.grade(&download, "").await;
+    assert_eq!(column(&report, "grade"), json!([5.0, null, 5.0, null, null]));
+    assert!(column(&report, "remark")[1].to_string().contains("a.ipynb wasn't read"), "{report}");
+
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("class.zip");
+    std::fs::write(&file, &download).unwrap();
+    for (name, withheld) in [("a", 0), (".+", 3)] {
+        let pattern = format!(r"(?<user>\w+)/{name}\.py");
+        let line =
+            ["submissions", "--json", "submit", file.to_str().unwrap(), "--problem", &class.id, "--pattern", &pattern];
+        let report: Value = serde_json::from_slice(&site.command(&line).output().unwrap().stdout).unwrap();
+        assert_eq!(report["dependencies"].as_array().map(Vec::len), Some(withheld), "{report}");
+    }
+}
+
+/// The sample comes first, so `1.in` is the second case.
+async fn a_case_has_one_number_everywhere(site: &TestApp<Processes>) {
+    let cases = [("sample.in", "2"), ("sample.out", "4"), ("1.in", "3"), ("1.out", "6")];
+    let class = Class::new(site, &[&cases[..], &MODEL].concat()).await;
+    let report = class.grade(&download("a.py", &[PLUS_TWO]), "").await;
+    assert_eq!(column(&report, "remark"), json!(["fails case 2: wrong answer"]));
+    let files = files_of(&report);
+    assert!(files.contains("1 (sample)") && files.contains("2 (secret)") && !files.contains("(1)"), "{files}");
+    let id = report["hand_ins"][0]["submission_id"].as_str().unwrap();
+    let shown = site.print(&["submissions", "show", id]);
+    assert!(shown.contains("case 2 (1): wrong_answer") && shown.contains("score 6.67 of 10"), "{shown}");
+    assert!(site.print(&["problems", "case", &class.id, "1"]).starts_with("Case 1 (sample)"));
+    let folder = tempfile::tempdir().unwrap();
+    site.print(&["results", "--course", &class.id, "--feedback", folder.path().to_str().unwrap()]);
+    let text = std::fs::read_to_string(folder.path().read_dir().unwrap().next().unwrap().unwrap().path()).unwrap();
+    assert!(text.contains("total points: 6.67\n"), "{text}");
 }
 
 async fn a_students_name_is_never_guessed(site: &TestApp<Processes>) {
