@@ -50,7 +50,7 @@ async fn from_the_table_to_a_case() {
 
     dashboard.go("problems/echo").await;
     let figures = "return [...document.querySelectorAll('#activity :is(dd, td)')].map((one) => one.innerText)";
-    assert_eq!(browser.run(figures).await, json!(["2", "1", "secret1", "2", "sample1", "1"]));
+    assert_eq!(browser.run(figures).await, json!(["2", "1", "2 (secret1)", "2", "1 (sample1)", "1"]));
     browser.press("[data-opens=try]").await;
     browser.write("#program [name=source]", "print(input())").await;
     browser.press("#program [data-run]").await;

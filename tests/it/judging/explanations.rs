@@ -310,7 +310,7 @@ async fn the_command_line_explains(site: &TestApp<Processes>) {
     upload_echo(&site.database, json!({"policy": "all"})).await;
     let id = judge_echo(site, r"print('hello\x1b[2J')").await;
     let shown = site.print(&["submissions", "show", &id]);
-    for part in ["case sample1: wrong_answer", r#"expected "hello hello""#, "output:\n    hello\\u{1b}[2J"] {
+    for part in ["case 1 (sample1): wrong_answer", r#"expected "hello hello""#, "output:\n    hello\\u{1b}[2J"] {
         assert!(shown.contains(part), "{part} in {shown}");
     }
     assert!(!shown.contains('\x1b') && !shown.contains("published"), "{shown}");

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use judge_relay_grading::grades::rounded;
 use judge_relay_grading::projects::graded::Graded;
 use judge_relay_grading_operations::CountedSubmission;
 use judge_relay_operations::common::shell;
@@ -9,6 +10,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::operation::table;
+use crate::scores::with_score;
 
 /// The most submissions from elsewhere that the text lists. A site may have thousands.
 const OTHERS_SHOWN: usize = 10;
@@ -77,7 +79,7 @@ impl MismatchLists<'_> {
 fn list(submissions: &[CountedSubmission]) -> String {
     let row = |one: &CountedSubmission| {
         let verdict = one.verdict.as_ref().map_or(one.state.as_str(), |verdict| verdict.as_str());
-        let result = one.score.map_or_else(|| verdict.to_owned(), |score| format!("{verdict} ({score})"));
+        let result = with_score(Some(verdict), one.score.and_then(|score| score.try_into().ok()).map(rounded));
         vec![one.id.to_string(), one.user_id.clone(), result]
     };
     table(&["submission", "user", "verdict"], &submissions.iter().map(row).collect::<Vec<_>>())

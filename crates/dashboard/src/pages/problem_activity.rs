@@ -12,7 +12,7 @@ use super::problem_case;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::panels;
-use crate::parts::{at_least, verbatim};
+use crate::parts::at_least;
 
 const CASES_SHOWN: usize = 5;
 
@@ -48,7 +48,7 @@ fn figures(context: &PageContext, report: &ProblemReport, activity: &Activity) -
                     th.number { (context.label(L::FailedSubmissions)) }
                 } }
                 tbody { @for (index, failures) in failing { tr {
-                    td { (problem_case::link(context, Some(shown.id), index + 1, &verbatim(&report.cases[index]))) }
+                    td { (problem_case::link(context, Some(shown.id), index + 1, Some(&report.cases[index]))) }
                     td.number { (failures) }
                 } } }
             } }

@@ -46,11 +46,12 @@ pub(super) async fn page(context: &PageContext, id: &str, case: &str) -> Result<
     Ok(Page::still(&title, body))
 }
 
-/// Links a text to the case with this number, if the problem was uploaded and the reader may see its data.
-pub(super) fn link(context: &PageContext, version: Option<Uuid>, number: usize, text: &Markup) -> Markup {
+/// The case's title. It's a link if the problem was uploaded and the reader may see its data.
+pub(super) fn link(context: &PageContext, version: Option<Uuid>, number: usize, name: Option<&str>) -> Markup {
+    let text = html! { (verbatim(&case_title(number, name))) };
     match version.filter(|_| context.may_operate()) {
         Some(version) => html! { a href=(context.to(&format!("problems/{version}/cases/{number}"))) { (text) } },
-        None => text.clone(),
+        None => text,
     }
 }
 

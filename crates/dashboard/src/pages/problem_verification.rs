@@ -1,9 +1,8 @@
 //! The verification of a problem's solutions: its button, its progress and its results. For operators only.
 
 use judge_relay_api::error::ApiError;
-use judge_relay_judging::problem::Label;
-use judge_relay_judging::problem::case_title_among;
 use judge_relay_judging::problem::difference::Subject;
+use judge_relay_judging::problem::{Label, case_title_among};
 use judge_relay_operations::problems::report::{ProblemReport, ProblemVersion};
 use judge_relay_operations::problems::verify::{self, Trial, Verification};
 use maud::{Markup, html};

@@ -149,8 +149,8 @@ fn cases(context: &PageContext, report: &ProblemReport) -> Markup {
     let shown = &report.shown;
     html! { details.sheet #cases {
         summary { (context.label(L::Cases)) " (" (shown.case_count) ")" }
-        ol { @for (number, name) in (1..).zip(&report.cases) { li {
-            (problem_case::link(context, Some(shown.id), number, &verbatim(name)))
+        ul { @for (number, name) in (1..).zip(&report.cases) { li {
+            (problem_case::link(context, Some(shown.id), number, Some(name)))
             @if shown.samples.contains(name) { " " span.badge { (context.label(L::ProblemSample)) } }
         } } }
     } }

@@ -2,7 +2,6 @@
 
 use judge_relay_api::report::ReportedCase;
 use judge_relay_judging::job::result::ExceededLimit;
-use judge_relay_judging::problem::case_title;
 use judge_relay_operations::reports::submissions::details::adds_to_verdict;
 use judge_relay_operations::reports::submissions::judgings::Judging;
 use maud::{Markup, html};
@@ -59,7 +58,7 @@ pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Op
                     @let result = case.verdict;
                     // There can be a thousand rows, so the style sheet finds the cells by their place.
                     tr data-result=(result) {
-                        td { (problem_case::link(context, version, at + 1, &verbatim(&case_title(at + 1, case.name.as_deref())))) }
+                        td { (problem_case::link(context, version, at + 1, case.name.as_deref())) }
                         td {
                             span.badge { (context.preferences.word(result)) }
                             @if result == "system_error" { " " code { (case.kind.as_deref().unwrap_or_default()) } }

@@ -21,7 +21,7 @@ pub(super) fn section(
     version: Option<Uuid>,
 ) -> Markup {
     let case = explanation.case.checked_sub(1).and_then(|index| cases.get(index));
-    let name = case_title(explanation.case, case.and_then(|case| case.name.as_deref()));
+    let name = case.and_then(|case| case.name.as_deref());
     let wrong_line = explanation.difference.as_ref().map(|difference| difference.line);
     let data = |title, excerpt: &Excerpt, wrong_line| {
         pane(context, title, L::OnlyItsBeginning, excerpt, &lines(&excerpt.text, wrong_line))
@@ -34,7 +34,7 @@ pub(super) fn section(
         section.sheet.explanation data-key={ "explanation-" (explanation.case) } {
             h2 {
                 (context.label(L::ExplainedCase)) " "
-                (problem_case::link(context, version, explanation.case, &verbatim(&name))) " "
+                (problem_case::link(context, version, explanation.case, name)) " "
                 @if let Some(case) = case { (badge(context, case.verdict)) " " }
                 small {
                     @if let Some(code) = explanation.exit_code { (context.label(L::EndedWithCode)) " " (code) }
