@@ -15,13 +15,16 @@ from typing import Any
 from judge_relay import RowUpdate
 
 import tables
-from installation import Json, Tenant
+from installation import Json, Tenant, scope_ids
+from memory import Participant, Question
 from model import HandIn, Model, Submission
 from scoring import rounded
-from steps import TENANT, Program, Scope
+from steps import TENANT, Grade, Program, Scope, Submit
 from tables import Cell, Query
 
 Rows = Mapping[Any, Mapping[str, object]]
+
+STATED_GRADE = r"^(points: \S+ of [\d.]+(, entered by your teacher)?|solved: \w+)"
 
 
 @dataclass(frozen=True)
@@ -69,7 +72,7 @@ def read_csv(text: str) -> list[dict[str, str]]:
 
 
 def parameters(query: Query) -> Json:
-    found: Json = {f"{kind}_id": name for kind, name in query.scope.named().items()}
+    found: Json = scope_ids(query.scope)
     if query.deadline:
         found["to"] = query.deadline.isoformat()
     return found if query.trusts else found | {"trust_submitted_at": False}
@@ -101,6 +104,15 @@ class Comparer:
             if key in found and key in expected:
                 for name, value in expected[key].items():
                     self.expect(f"{kind}: {name}", found[key].get(name), value, f"{where} {key}")
+
+    def new_submissions(self) -> list[Json]:
+        known = {one.id for one in self.model.submissions}
+        return [one for one in self.tenant.submissions() if one["id"] not in known]
+
+    def arrived(self, stored: Json, step: Submit | Grade, program: Program, began_at: datetime) -> Submission:
+        arrival = datetime.fromisoformat(stored["created_at"])
+        self.expect("arrival", began_at <= arrival <= self.tenant.now(), True)
+        return Submission(stored["id"], stored["user_id"], step.problem, step.scope, program, arrival)
 
     def compare_everything(self) -> None:
         """The stored gradings come last, so the rest has to be right without anybody opening them."""
@@ -158,6 +170,7 @@ class Comparer:
             "expired": bool(cell.earner and cell.earner.is_expired),
             "attempts": None if has_expired else cell.attempts,
             "withheld": cell.is_withheld,
+            "teacher_grade": cell.teacher_grade,
             "unjudged": any(one.verdict is None for one in cell.entries),
             "outdated": any(self.model.is_outdated(one) for one in cell.entries),
             "last_submission_id": None if cell.entries[-1].is_expired else cell.entries[-1],
@@ -310,12 +323,8 @@ class Comparer:
 
     # Stored gradings
 
-    def hand_ins(self, scope: Scope, problem: str) -> dict[str, HandIn]:
-        hand_ins = self.model.gradings.get((scope, problem), {})
-        return {user: one for user, one in hand_ins.items() if not one.submission.is_expired}
-
     def compare_grading(self, scope: Scope, problem: str) -> None:
-        hand_ins, where = self.hand_ins(scope, problem), (scope, problem)
+        hand_ins, where = self.model.hand_ins(scope, problem), (scope, problem)
         with self.tenant.installation.gradings:
             path = f"/v1/admin/problems/{problem}/gradings/report"
             response = self.tenant.http.get(path, params=parameters(Query(scope)))
@@ -323,37 +332,45 @@ class Comparer:
         if response.is_error:
             return
         report = response.json()
-        found: dict[str, Json] = {}
-        expected: dict[str, Json] = {}
+        found = {}
         for row in report["hand_ins"]:
-            stated = re.search(
-                r"^(points: \S+ of [\d.]+|solved: \w+)", report["feedback"].get(row["user_id"], ""), re.MULTILINE
-            )
-            found[row["user_id"]] = row | {"feedback": stated and stated[1]}
-        for user, hand_in in hand_ins.items():
-            grade = tables.grade(self.model, hand_in)
-            expected[user] = {"submission_id": hand_in.submission, "grade": None, "solved": None, "feedback": None}
-            if isinstance(grade, bool):
-                expected[user] |= {"solved": grade, "feedback": f"solved: {'yes' if grade else 'no'}"}
-            elif grade is not None and (scale := tables.scale_of_grade(self.model, hand_in.submission)):
-                feedback = f"points: {plain(rounded(grade, 2))} of {scale.points.total}"
-                expected[user] |= {"grade": grade, "feedback": feedback}
+            stated = re.search(STATED_GRADE, report["feedback"].get(row["user_id"], ""), re.MULTILINE)
+            found[row["stored_user_id"]] = row | {"feedback": stated and stated[0]}
+        expected = {user: self.expected_hand_in(hand_in) for user, hand_in in hand_ins.items()}
+        self.expect("grading: pending", report["pending"], 0, where)
         self.expect_rows("grading", found, expected, where)
         counted = [one.submission for one in hand_ins.values() if not self.model.is_excluded(one.submission)]
         self.expect("grading: outdated", report["outdated"], any(map(self.model.is_outdated, counted)), where)
 
-    def compare_gradebook(
-        self,
-        hand_ins: dict[str, HandIn],
-        before: dict[str, Decimal | None],
-        after: dict[str, Decimal | None],
-        maximum: int,
-    ) -> None:
-        for user, hand_in in hand_ins.items():
-            grade, expected = tables.grade(self.model, hand_in), before[user]
-            if grade is not None and not self.model.is_outdated(hand_in.submission):
-                expected = Decimal(maximum * grade) if isinstance(grade, bool) else rounded(grade, 2)
-            self.expect("gradebook", after.get(user), expected, user)
+    def expected_hand_in(self, hand_in: HandIn) -> Json:
+        one, kept = hand_in.submission, hand_in.student.cell.teacher_grade
+        row: Json = {"submission_id": one, "grade": None, "solved": None, "feedback": None, "kept": kept is not None}
+        grade, out_of = tables.grade(self.model, hand_in), tables.out_of(self.model, one.scope, one.problem)
+        if kept is not None:
+            maximum = self.model.scalings[one.scope, one.problem].maximum
+            return row | {"grade": kept, "feedback": f"points: {plain(kept)} of {maximum}, entered by your teacher"}
+        if isinstance(grade, bool):
+            return row | {"solved": grade, "feedback": f"solved: {'yes' if grade else 'no'}"}
+        if grade is not None:
+            return row | {"grade": grade, "feedback": f"points: {plain(rounded(grade, 2))} of {out_of}"}
+        return row
+
+    def compare_report(self, report: Json, rows: dict[str, Json], questions: dict[str, Question]) -> None:
+        """The response to a grading or a filling. The rows and the questions are by user."""
+        found = {row["stored_user_id"] or row["student"]: row for row in report["hand_ins"]}
+        flagged = {user: {"needs_teacher": True} for user in questions}
+        self.expect_rows("report", found, {user: row | flagged.get(user, {}) for user, row in rows.items()})
+        asked = [[one["parameter"], name.split()[0]] for one in report["questions"] for name in one["students"]]
+        expected = [[question, user.split()[0]] for user, question in questions.items()]
+        self.expect("report: questions", sorted(asked), sorted(expected))
+        if questions:
+            self.expect("report: complete", report["complete"], False)
+
+    def compare_worksheet(self, report: Json, expected: dict[Participant, Decimal | None]) -> None:
+        cells = {row["Identifier"]: row["Grade"] for row in read_csv(report["grades_csv"])}
+        for participant, grade in expected.items():
+            found = cells.get(f"Participant {participant.number}")
+            self.expect("gradebook", Decimal(found) if found else None, grade, participant)
 
     # The rows that a site keeps
 

@@ -1,17 +1,13 @@
 """Applies each step to both the service and the model."""
 
-import csv
-import io
 import json
-import zipfile
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from datetime import datetime, timedelta
-from decimal import Decimal
 from typing import assert_never
 
 from comparisons import Comparer, Mismatch, source_of
-from installation import PAUSED_LANE, Json, ServiceError, Tenant, checked, until
+from installation import PAUSED_LANE, Json, ServiceError, Tenant, checked, scope_flags, scope_ids, until, zipped
 from model import Model, Submission
 from scoring import Points, Score, judge, rounded
 from steps import (
@@ -21,7 +17,9 @@ from steps import (
     ChangeUser,
     Compare,
     Confirm,
+    DeleteGrading,
     Discard,
+    EditWorksheet,
     Exclude,
     Expire,
     FillGradebook,
@@ -29,9 +27,9 @@ from steps import (
     Import,
     Include,
     Look,
-    Program,
     Rejudge,
     RejudgeBatch,
+    RejudgeGrading,
     Scope,
     Selection,
     Step,
@@ -40,27 +38,9 @@ from steps import (
     Time,
     Upload,
 )
+from teacher import Teacher
 
 BATCHES = "/v1/admin/rejudge-batches"
-
-
-def zipped(files: dict[str, str]) -> bytes:
-    with zipfile.ZipFile(packed := io.BytesIO(), "w") as archive:
-        for path, text in files.items():
-            archive.writestr(path, text)
-    return packed.getvalue()
-
-
-def student_number(user: str) -> int:
-    return int(user, 36)
-
-
-def scope_ids(scope: Scope) -> dict[str, str]:
-    return {f"{kind}_id": name for kind, name in scope.named().items()}
-
-
-def scope_flags(scope: Scope) -> list[str]:
-    return [f"--{kind}={name}" for kind, name in scope.named().items()]
 
 
 class Driver:
@@ -72,8 +52,7 @@ class Driver:
         # When each named step began.
         self.times: dict[int, datetime] = {}
         self.batch_ids: dict[int, str] = {}
-        # The teacher's gradebooks, by scope and problem and then by user.
-        self.gradebooks: dict[tuple[Scope, str], dict[str, Decimal]] = {}
+        self.teacher = Teacher(tenant, self.model, self.comparer)
 
     def run(self, history: list[Step]) -> list[Mismatch]:
         try:
@@ -118,15 +97,9 @@ class Driver:
             case ChangeUser():
                 self.disqualify(step)
             case Grade():
-                self.grade(step)
-            case Confirm():
-                if self.comparer.hand_ins(step.scope, step.problem):
-                    path = f"/v1/admin/problems/{step.problem}/gradings/confirmation"
-                    with self.tenant.installation.gradings:
-                        self.tenant.post(path, params=scope_ids(step.scope))
-                    self.model.confirm(step.scope, step.problem)
-            case FillGradebook():
-                self.fill_gradebook(step)
+                self.teacher.grade(step, self.times[step.name])
+            case Confirm() | FillGradebook() | EditWorksheet() | RejudgeGrading() | DeleteGrading():
+                self.teacher.use_grading(step)
             case Expire():
                 self.expire(step)
             case Look():
@@ -142,15 +115,6 @@ class Driver:
         if isinstance(time, int) and time in self.times:
             return self.times[time].replace(microsecond=self.times[time].microsecond // 1000 * 1000)
         return self.began_at - timedelta(hours=1)
-
-    def new_submissions(self) -> list[Json]:
-        known = {one.id for one in self.model.submissions}
-        return [one for one in self.tenant.submissions() if one["id"] not in known]
-
-    def arrived(self, stored: Json, step: Submit | Grade, program: Program) -> Submission:
-        arrival = datetime.fromisoformat(stored["created_at"])
-        self.comparer.expect("arrival", self.times[step.name] <= arrival <= self.tenant.now(), True)
-        return Submission(stored["id"], stored["user_id"], step.problem, step.scope, program, arrival)
 
     def upload(self, step: Upload) -> None:
         files: dict[str, str] = {}
@@ -176,7 +140,7 @@ class Driver:
         if step.cancel != "no":
             body["lane"] = PAUSED_LANE
         self.tenant.post("/v1/submissions", json=body, headers={"Idempotency-Key": f"step-{step.name}"})
-        one = self.arrived(self.new_submissions()[-1], step, step.program)
+        one = self.comparer.arrived(self.comparer.new_submissions()[-1], step, step.program, self.times[step.name])
         one.submitted_at = submitted_at
         self.model.add(one, Target(step.name, step.user))
         if step.cancel == "no":
@@ -215,7 +179,7 @@ class Driver:
         if code > 0:
             raise ServiceError("an import failed", output)
         self.tenant.await_disconnection()
-        imported = self.new_submissions()
+        imported = self.comparer.new_submissions()
         if code == 0:
             self.comparer.expect("import: rows", len(imported), len(rows))
         for stored in imported:
@@ -328,81 +292,6 @@ class Driver:
         self.tenant.settle()
         if remaining := {one["id"] for one in self.tenant.submissions()} & set(ids):
             raise ServiceError("an erasure left submissions behind", *remaining)
-
-    def grade(self, step: Grade) -> None:
-        model, scope, problem = self.model, step.scope, step.problem
-        model.begin_grading(scope, problem, step.rejudges)
-        files, programs, expected = {}, {}, set()
-        for one in step.download:
-            folder = f"{one.user}_{student_number(one.user)}_assignsubmission_file"
-            files[f"{folder}/main.c"] = source_of(one.main)
-            earlier = model.handed_in(scope, problem, one.user, one.main)
-            programs[one.user] = one
-            if not earlier:
-                expected.add(one.user)
-            # A draft is only compared with a current verdict. The comment makes it a new submission each time.
-            if one.draft is not None and not (earlier and model.is_outdated(earlier)):
-                files[f"{folder}/old.c"] = source_of(one.draft) + f"// {step.name}\n"
-        is_stored = self.run_grading(step, zipped(files))
-        self.tenant.settle()
-
-        drafts = []
-        for stored in self.new_submissions():
-            user = stored["user_id"]
-            is_main = user in expected
-            expected.discard(user)
-            new = self.arrived(stored, step, programs[user].main if is_main else programs[user].draft)
-            new.is_handed_in, new.is_excluded = is_main, not is_main
-            model.add(new, None)
-            model.judge(new)
-            if not is_main:
-                drafts.append(new)
-        mains = [main for one in step.download if (main := model.handed_in(scope, problem, one.user, one.main))]
-        model.targets |= {Target(step.name, main.user): main for main in mains}
-        if is_stored:
-            self.comparer.expect("grading: not submitted", expected, set())
-            model.store_grading(mains, drafts, self.tenant.now())
-            if step.confirms and step.killed_after is None:
-                model.confirm(scope, problem, list(programs))
-
-    def run_grading(self, step: Grade, download: bytes) -> bool:
-        """Returns whether the grading got as far as storing its hand-ins."""
-        if step.killed_after is None:
-            options = scope_ids(step.scope) | {"rejudge": step.rejudges, "write_zeros": step.confirms}
-            path, form = f"/v1/admin/problems/{step.problem}/gradings", {"hand_ins": ("class.zip", download)}
-            with self.tenant.installation.gradings:
-                events = checked(self.tenant.http.post(path, params=options, files=form)).text
-            if '{"report":' not in events:
-                raise ServiceError("a grading failed", events)
-            return True
-
-        (file := self.tenant.folder / "class.zip").write_bytes(download)
-        flags = ["--problem", step.problem, "--platform", "moodle", *scope_flags(step.scope)]
-        flags += ["--rejudge"] * step.rejudges
-        enough = self.tenant.submission_count() + step.killed_after
-        self.tenant.command(
-            "submissions", "submit", file, *flags, kill_when=lambda: self.tenant.submission_count() >= enough
-        )
-        self.tenant.await_disconnection()
-        gradings = self.tenant.get("/v1/admin/gradings").json()["items"]
-        return any(datetime.fromisoformat(one["graded_at"]) > self.times[step.name] for one in gradings)
-
-    def fill_gradebook(self, step: FillGradebook) -> None:
-        if not (hand_ins := self.comparer.hand_ins(step.scope, step.problem)):
-            return
-        grades = self.gradebooks.setdefault((step.scope, step.problem), {})
-        before = {user: grades.get(user) for user in hand_ins}
-        rows = [f"Participant {student_number(user)},{user},{grades.get(user, '')},100\n" for user in hand_ins]
-        with self.tenant.installation.gradings:
-            report = self.tenant.post(
-                f"/v1/admin/problems/{step.problem}/gradings/gradebook",
-                params=scope_ids(step.scope) | {"keep_grades": False},
-                content="Identifier,Full name,Grade,Maximum grade\n" + "".join(rows),
-            )
-        filled = csv.DictReader(io.StringIO(report["grades_csv"].lstrip("\ufeff")))
-        after = {row["Full name"]: Decimal(row["Grade"]) if row["Grade"] else None for row in filled}
-        self.comparer.compare_gradebook(hand_ins, before, after, maximum=100)
-        grades |= {user: grade for user, grade in after.items() if grade is not None}
 
     def expire(self, step: Expire) -> None:
         named = {self.model.find(target) for target in self.model.targets if target.name in step.names}

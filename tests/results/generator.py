@@ -10,7 +10,9 @@ from steps import (
     ChangeUser,
     Compare,
     Confirm,
+    DeleteGrading,
     Discard,
+    EditWorksheet,
     Exclude,
     Expire,
     Files,
@@ -22,6 +24,7 @@ from steps import (
     Program,
     Rejudge,
     RejudgeBatch,
+    RejudgeGrading,
     Scope,
     Selection,
     Step,
@@ -29,6 +32,7 @@ from steps import (
     Target,
     Time,
     Upload,
+    Worksheet,
 )
 
 USERS = ("ann", "bob", "cem")
@@ -37,6 +41,8 @@ SCOPES = (COURSE, CONTEST, TENANT, Scope("final", "cs1"))
 CASES = ("01", "02", "012")
 PROGRAMS: tuple[Program, ...] = ("012", "012", "01", "01", "02", "12", "0", "0", "1", "1", "2", "", None)
 MODEL_SOLUTIONS = (None, None, "012", "01")
+# No problem is worth more than 1.5 times as much, or less than a grade that's entered by hand.
+MAXIMUMS, HAND_GRADES = (None, 20, 100), (0, 3, 5)
 STEP_COUNT = 16
 
 
@@ -49,6 +55,10 @@ class Generator:
         self.random = random.Random(seed)
         self.steps: list[Step] = []
         self.scope_weights = self.random.choice([(6, 2, 1, 1), (2, 6, 1, 1), (3, 3, 2, 2)])
+        # Such a history mostly follows one assignment.
+        self.is_about_grading = self.chance(0.4)
+        self.maximum = self.random.choice(MAXIMUMS)
+        self.scales = self.chance(0.5)
 
     def history(self) -> list[Step]:
         self.first_upload("p", is_scored=self.chance(0.85))
@@ -72,6 +82,17 @@ class Generator:
         ]
         kinds = [(self.submit, 4.0), (self.upload, 3.0), *(kind for kind in optional if self.chance(0.7))]
         self.submit()
+        if self.is_about_grading:
+            self.grade()
+            kinds += [
+                (self.change_grades, 14),
+                (self.enter_grade, 6),
+                (self.resubmit, 4),
+                (self.change_maximum, 5),
+                (self.return_to_download, 7),
+                (self.change_number, 4),
+                (self.delete_grading, 4),
+            ]
         while len(self.steps) < STEP_COUNT:
             self.random.choices([add for add, _ in kinds], [weight for _, weight in kinds])[0]()
         return self.steps
@@ -125,6 +146,8 @@ class Generator:
     def first_upload(self, problem: str, is_scored: bool) -> None:
         cases = self.random.choice(CASES)
         upload = Upload(problem, cases, None, model_solution=self.random.choice(MODEL_SOLUTIONS))
+        if self.is_about_grading and self.chance(0.7):
+            upload = replace(upload, model_solution="012")
         if is_scored:
             upload = replace(upload, points=self.points(cases), mode="max_subtask" if self.chance(0.6) else "max")
         self.steps.append(upload)
@@ -232,28 +255,46 @@ class Generator:
         scope = TENANT if self.chance(0.5) else self.scope(2)
         self.steps.append(ChangeUser("erase", self.user(), scope, self.chance(0.3)))
 
+    def gradings(self) -> list[Grade]:
+        return [step for step in self.steps if isinstance(step, Grade)]
+
+    def download(self, is_wrong_week: bool = False) -> tuple[Files, ...]:
+        if is_wrong_week:
+            return tuple(Files(user, self.random.choice(["", None])) for user in USERS)
+        programs = ("", "", "2", None) if self.chance(0.15) else PROGRAMS
+        drafts = 0.05 if self.is_about_grading else 0.15
+        return tuple(
+            Files(user, self.random.choice(programs), self.random.choice(["012", "0"]) if self.chance(drafts) else None)
+            for user in USERS
+            if user == USERS[0] or self.chance(0.6)
+        )
+
+    def worksheet(self) -> Worksheet:
+        """Once a worksheet has been sent, the question about scaling usually goes unanswered."""
+        is_first = not any(isinstance(step, Grade | FillGradebook) and step.worksheet for step in self.steps)
+        answers = self.chance(0.2) or (is_first and self.maximum is not None)
+        keeps, is_imported = self.chance(0.93), self.chance(0.85)
+        return Worksheet(self.maximum, self.scales if answers else None, keep_grades=keeps, is_imported=is_imported)
+
     def grade(self) -> None:
-        earlier = [step for step in self.steps if isinstance(step, Grade)]
-        if earlier and self.chance(0.4):
-            step = self.random.choice(earlier)
+        if self.gradings() and self.chance(0.4):
+            step = self.random.choice(self.gradings())
         else:
-            programs = ("", "", "2", None) if self.chance(0.15) else PROGRAMS
-            download = tuple(
-                Files(
-                    user, self.random.choice(programs), self.random.choice(["012", "0"]) if self.chance(0.15) else None
-                )
-                for user in USERS
-                if user == USERS[0] or self.chance(0.6)
-            )
-            step = Grade(0, self.problem(), self.scope(2), download)
-        kill = self.random.randint(1, len(step.download) + 1) if self.chance(0.15) else None
-        rejudges, confirms = self.chance(0.4), self.chance(0.2)
-        self.steps.append(replace(step, name=self.name(), rejudges=rejudges, confirms=confirms, killed_after=kill))
+            step = Grade(0, self.problem(), self.scope(2), self.download())
+        step = replace(step, name=self.name(), rejudges=self.chance(0.4), confirms=False, killed_after=None)
+        if self.chance(0.15):
+            step = replace(step, worksheet=None, killed_after=self.random.randint(1, len(step.download) + 1))
+        else:
+            worksheet = self.worksheet() if self.chance(0.9 if self.is_about_grading else 0.3) else None
+            step = replace(step, worksheet=worksheet, confirms=self.chance(0.2))
+        self.steps.append(step)
 
     def use_grading(self) -> None:
-        if gradings := [step for step in self.steps if isinstance(step, Grade)]:
-            grading = self.random.choice(gradings)
-            self.steps.append((Confirm if self.chance(0.5) else FillGradebook)(grading.problem, grading.scope))
+        if self.gradings():
+            grading = self.random.choice(self.gradings())
+            where = grading.problem, grading.scope
+            choices: list[Step] = [Confirm(*where), FillGradebook(*where, self.worksheet()), RejudgeGrading(*where)]
+            self.steps += self.random.choices(choices, [2, 2, 1])
 
     def expire(self) -> None:
         names = sorted({target.name for target in self.targets()})
@@ -261,3 +302,98 @@ class Generator:
 
     def look(self) -> None:
         self.steps.append(Look())
+
+    # What a teacher does with the assignment that was graded last
+
+    def assignment(self) -> tuple[str, Scope]:
+        return self.gradings()[-1].problem, self.gradings()[-1].scope
+
+    def student(self) -> str:
+        return self.random.choice(self.gradings()[-1].download).user
+
+    def grading(self, download: tuple[Files, ...]) -> Grade:
+        worksheet = self.worksheet() if self.chance(0.7) else None
+        return Grade(0, *self.assignment(), download, rejudges=self.chance(0.5), worksheet=worksheet)
+
+    def filling(self, worksheet: Worksheet) -> Grade | FillGradebook:
+        """Fills the worksheet from the stored grading, or by grading the last download again."""
+        if self.chance(0.6):
+            return FillGradebook(*self.assignment(), worksheet)
+        return replace(self.grading(self.gradings()[-1].download), worksheet=worksheet)
+
+    def send(self, step: Grade | FillGradebook) -> None:
+        self.steps.append(replace(step, name=self.name()) if isinstance(step, Grade) else step)
+
+    def answer(self, unanswered: Grade | FillGradebook, answered: Grade | FillGradebook) -> None:
+        """The third request shows whether the answer is remembered."""
+        for step, probability in [(unanswered, 0.7), (answered, 0.8), (unanswered, 0.5)]:
+            if self.chance(probability):
+                self.send(step)
+
+    def change_grades(self) -> None:
+        """Afterward, a cell holds the earlier grade, because the new one wasn't imported or the teacher undid it."""
+        worksheet = replace(self.worksheet(), is_imported=self.chance(0.5))
+        if self.chance(0.5):
+            last = self.versions(self.assignment()[0])[-1]
+            cases = self.random.choice([cases for cases in CASES if cases != last.cases])
+            keeps_points = not isinstance(last.points, tuple) or len(cases) == len(last.cases)
+            self.steps.append(replace(last, cases=cases, points=last.points if keeps_points else self.points(cases)))
+            self.steps.append(RejudgeGrading(*self.assignment()))
+            step = self.filling(worksheet := replace(worksheet, scale=None if self.scales else False))
+        else:
+            step = replace(self.grading(self.download()), worksheet=worksheet)
+        self.send(step)
+        if worksheet.is_imported:
+            self.steps.append(EditWorksheet(*self.assignment(), self.student(), "restore the earlier grade"))
+        elif self.chance(0.4):
+            self.send(step)
+        step = self.filling(worksheet := self.worksheet())
+        self.answer(step, replace(step, worksheet=replace(worksheet, update_grades=self.chance(0.5))))
+
+    def enter_grade(self) -> None:
+        user = self.student()
+        self.steps.append(EditWorksheet(*self.assignment(), user, self.random.choice(HAND_GRADES)))
+        self.send(self.filling(self.worksheet()))
+        if self.chance(0.2):
+            self.steps.append(EditWorksheet(*self.assignment(), user, "clear the grade"))
+            self.send(self.filling(self.worksheet()))
+        elif self.chance(0.3):
+            self.send(replace(self.grading(self.download()), worksheet=None))
+
+    def resubmit(self) -> None:
+        self.steps.append(EditWorksheet(*self.assignment(), self.student(), "resubmit"))
+        step = self.filling(worksheet := self.worksheet())
+        self.answer(step, replace(step, worksheet=replace(worksheet, ignore_times=True)))
+
+    def change_maximum(self) -> None:
+        """Changes the assignment's maximum or the problem's."""
+        last = self.versions(self.assignment()[0])[-1]
+        if last.points is not None and self.maximum and self.chance(0.5):
+            self.steps += [replace(last, points=self.points(last.cases)), RejudgeGrading(*self.assignment())]
+        else:
+            self.maximum = self.random.choice([one for one in MAXIMUMS if one != self.maximum])
+        self.scales = self.chance(0.5)
+        step = self.filling(Worksheet(self.maximum))
+        self.answer(step, replace(step, worksheet=Worksheet(self.maximum, self.scales)))
+
+    def return_to_download(self) -> None:
+        downloads = [self.gradings()[-1].download]
+        for _ in range(self.random.choice([1, 1, 2])):
+            downloads.append(self.download(is_wrong_week=self.chance(0.4)))
+            self.send(self.grading(downloads[-1]))
+        step = self.grading(self.random.choice(downloads[:-1]))
+        self.answer(step, replace(step, replace_hand_ins=self.chance(0.5)))
+
+    def change_number(self) -> None:
+        first, *others = self.download()
+        original = self.grading(self.gradings()[-1].download)
+        step = self.grading((replace(first, has_other_number=not original.download[0].has_other_number), *others[:1]))
+        self.answer(step, replace(step, same_students=self.chance(0.5)))
+        if self.chance(0.3):
+            self.send(original)
+
+    def delete_grading(self) -> None:
+        user = self.student() if self.chance(0.6) else None
+        self.steps.append(DeleteGrading(*self.assignment(), user, confirms=self.chance(0.75)))
+        if self.chance(0.6 if user else 0.9):
+            self.send(self.grading(self.gradings()[-1].download))

@@ -3,6 +3,7 @@
 This is the only file that knows the service's internal tables. It uses them for what can't be done from outside.
 """
 
+import io
 import itertools
 import os
 import socket
@@ -10,6 +11,7 @@ import subprocess
 import tempfile
 import threading
 import time
+import zipfile
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from datetime import datetime
@@ -21,6 +23,8 @@ import httpx
 import psycopg
 from judge_relay import Relay
 from psycopg.rows import DictRow, dict_row
+
+from steps import Scope
 
 LIMIT_SECONDS = 120
 # Whatever is sent to this lane waits until it's canceled.
@@ -47,6 +51,22 @@ def checked(response: httpx.Response) -> httpx.Response:
         request = response.request
         raise ServiceError(f"{request.method} returned {response.status_code}", str(request.url), response.text)
     return response
+
+
+def zipped(files: dict[str, str]) -> bytes:
+    """The same files always give the same bytes."""
+    with zipfile.ZipFile(packed := io.BytesIO(), "w") as archive:
+        for path, text in files.items():
+            archive.writestr(zipfile.ZipInfo(path), text)
+    return packed.getvalue()
+
+
+def scope_ids(scope: Scope) -> dict[str, str]:
+    return {f"{kind}_id": name for kind, name in scope.named().items()}
+
+
+def scope_flags(scope: Scope) -> list[str]:
+    return [f"--{kind}={name}" for kind, name in scope.named().items()]
 
 
 class Installation:

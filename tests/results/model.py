@@ -6,9 +6,11 @@ a killed action got.
 
 from dataclasses import dataclass, field
 from datetime import datetime
+from typing import Literal
 
+from memory import Participant, Question, Scaling, Student
 from scoring import Fingerprint, Points, Scale, Verdict, fingerprint, judge, points_of
-from steps import TENANT, Program, Scope, Selection, Target, Upload
+from steps import TENANT, Grade, Program, Scope, Selection, Target, Upload
 
 
 @dataclass(eq=False)
@@ -46,10 +48,16 @@ class Download:
     # With this version, somebody has earned something, or the teacher has confirmed that nobody did.
     cleared_for: Fingerprint | None = None
 
+    @property
+    def stands(self) -> bool:
+        """Otherwise, it may be the wrong week's."""
+        return self.judged < 3 or self.cleared_for is not None
+
 
 @dataclass
 class HandIn:
     submission: Submission
+    student: Student
     graded_at: datetime
     download: Download
     # The grading found a reason of its own to withhold it, so only another grading can release it.
@@ -81,6 +89,7 @@ class Model:
     scales: dict[tuple[Scope, str], Scale] = field(default_factory=dict)
     # By scope and problem, and then by user.
     gradings: dict[tuple[Scope, str], dict[str, HandIn]] = field(default_factory=dict)
+    scalings: dict[tuple[Scope, str], Scaling] = field(default_factory=dict)
     confirmations: set[tuple[Scope, str, Fingerprint]] = field(default_factory=set)
     # The scope, user and problem of everything that has ever been solved.
     balloons: set[tuple[Scope, str, str]] = field(default_factory=set)
@@ -123,6 +132,15 @@ class Model:
 
     def hand_in(self, scope: Scope, problem: str, user: str) -> HandIn | None:
         return self.gradings.get((scope, problem), {}).get(user)
+
+    def hand_ins(self, scope: Scope, problem: str) -> dict[str, HandIn]:
+        """What the stored grading shows and remembers. An expired hand-in only matters for the results."""
+        hand_ins = self.gradings.get((scope, problem), {})
+        return {user: one for user, one in hand_ins.items() if not one.submission.is_expired}
+
+    def points(self, scope: Scope, problem: str) -> int | None:
+        scale = self.scale(scope, problem)
+        return scale.points.total if scale else None
 
     def scale(self, scope: Scope, problem: str) -> Scale | None:
         points = points_of(self.versions[problem])
@@ -241,17 +259,54 @@ class Model:
             for one in self.select(Selection(problem, scope, only_outdated=True)):
                 self.judge(one)
 
-    def store_grading(self, mains: list[Submission], drafts: list[Submission], graded_at: datetime) -> None:
+    def user_of(self, step: Grade, participant: Participant) -> str:
+        hand_ins, namesake = self.hand_ins(step.scope, step.problem), f"{participant.name} ({participant.number})"
+        if namesake in hand_ins:
+            return namesake
+        stored = hand_ins.get(participant.name)
+        if stored and stored.student.participant != participant and step.same_students is False:
+            return namesake
+        return participant.name
+
+    def admit(self, step: Grade, user: str, new: Student) -> Literal["admitted", "declined"] | Question:
+        """Whether a grading may replace what's stored for this user."""
+        if not (stored := self.hand_ins(step.scope, step.problem).get(user)):
+            return "admitted"
+        if stored.student.participant != new.participant and step.same_students is None:
+            return "same_students"
+        if not stored.student.is_replaced(new.content, stored.download.stands) or step.replace_hand_ins:
+            return "admitted"
+        if step.replace_hand_ins is False:
+            stored.student.declined.add(new.content)
+        return "declined" if new.content in stored.student.declined else "replace_hand_ins"
+
+    def store_grading(
+        self, mains: dict[Submission, Student], drafts: list[Submission], graded_at: datetime, has_worksheet: bool
+    ) -> None:
         download = Download(sum(self.is_reviewable(one) for one in mains))
-        for one in mains:
+        for one, student in mains.items():
             assert one.verdict
             merits = [draft.verdict.merit for draft in drafts if draft.user == one.user and draft.verdict]
             is_beaten = max(merits, default=0) > one.verdict.merit
             needs_grading = is_beaten or (self.is_excluded(one) and not one.verdict.is_accepted)
             earlier = self.hand_in(one.scope, one.problem, one.user)
             was_released = earlier is not None and earlier.submission is one and not earlier.is_withheld
-            hand_in = HandIn(one, graded_at, download, needs_grading, needs_grading or not was_released)
+            if earlier and not earlier.submission.is_expired:
+                earlier.student.hand_in(student.participant, student.content, earlier.download.stands, has_worksheet)
+                student = earlier.student
+            hand_in = HandIn(one, student, graded_at, download, needs_grading, needs_grading or not was_released)
             self.gradings.setdefault((one.scope, one.problem), {})[one.user] = hand_in
+
+    def remove_student(self, scope: Scope, problem: str, user: str) -> None:
+        del self.gradings[scope, problem][user]
+        for one in self.stored():
+            if one.is_handed_in and (one.scope, one.problem, one.user) == (scope, problem, user):
+                one.is_excluded = True
+
+    def delete_grading(self, scope: Scope, problem: str) -> None:
+        del self.gradings[scope, problem]
+        self.scalings.pop((scope, problem), None)
+        self.confirmations = {one for one in self.confirmations if one[:2] != (scope, problem)}
 
     def is_reviewable(self, one: Submission) -> bool:
         """Whether it counts with a verdict of the current version, so that its grade depends on the proof."""

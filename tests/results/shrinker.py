@@ -4,11 +4,12 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import MISSING, fields, replace
 from itertools import islice
-from typing import Any
+from typing import Any, TypeVar
 
-from steps import Grade, Import, Step
+from steps import Files, FillGradebook, Grade, Import, Step, Worksheet
 
 History = list[Step]
+Part = TypeVar("Part", bound=Step | Files | Worksheet)
 
 
 def shrink(history: History, fails: Callable[[History], bool], concurrency: int) -> History:
@@ -37,11 +38,17 @@ def simpler_histories(history: History) -> Iterator[History]:
             yield [*history[:place], simpler, *history[place + 1 :]]
 
 
-def simpler_steps(step: Step) -> Iterator[Step]:
-    for field in fields(step):
-        if field.default not in (MISSING, getattr(step, field.name)):
+def with_a_default(value: Part) -> Iterator[Part]:
+    for field in fields(value):
+        if field.default not in (MISSING, getattr(value, field.name)):
             change: dict[str, Any] = {field.name: field.default}
-            yield replace(step, **change)
+            yield replace(value, **change)
+
+
+def simpler_steps(step: Step) -> Iterator[Step]:
+    yield from with_a_default(step)
+    if isinstance(step, Grade | FillGradebook) and step.worksheet:
+        yield from (replace(step, worksheet=simpler) for simpler in with_a_default(step.worksheet))
     if isinstance(step, Import) and len(step.rows) > 1:
         yield from (replace(step, rows=(row,)) for row in step.rows)
     if isinstance(step, Grade):
@@ -49,5 +56,4 @@ def simpler_steps(step: Step) -> Iterator[Step]:
             before, after = step.download[:place], step.download[place + 1 :]
             if before or after:
                 yield replace(step, download=before + after)
-            if files.draft is not None:
-                yield replace(step, download=(*before, replace(files, draft=None), *after))
+            yield from (replace(step, download=(*before, simpler, *after)) for simpler in with_a_default(files))

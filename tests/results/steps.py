@@ -12,6 +12,8 @@ Mode = Literal["max", "max_subtask"]
 Program = str | None
 # Just before the step with this name, long before the history, or in the future.
 Time = int | Literal["long ago", "future"]
+# A number is a grade that the teacher enters.
+Edit = int | Literal["restore the earlier grade", "clear the grade", "resubmit"]
 
 GROUPS = "abc"
 
@@ -153,6 +155,22 @@ class Files:
     user: str
     main: Program
     draft: str | None = None
+    # Moodle lists this name under a second participant number.
+    has_other_number: bool = False
+
+
+@dataclass(frozen=True)
+class Worksheet:
+    """The teacher exports Moodle's worksheet and sends it with these answers."""
+
+    # By default, it matches the problem's points.
+    maximum: int | None = None
+    scale: bool | None = None
+    update_grades: bool | None = None
+    ignore_times: bool = False
+    keep_grades: bool = True
+    # Whether the filled file goes back to Moodle.
+    is_imported: bool = True
 
 
 @dataclass(frozen=True)
@@ -163,7 +181,10 @@ class Grade:
     download: tuple[Files, ...]
     rejudges: bool = False
     confirms: bool = False
-    # Kill the command once it has made this many submissions.
+    worksheet: Worksheet | None = None
+    replace_hand_ins: bool | None = None
+    same_students: bool | None = None
+    # Kill the command once it has made this many submissions. Such a grading has no worksheet or confirmation.
     killed_after: int | None = None
 
 
@@ -177,6 +198,32 @@ class Confirm:
 class FillGradebook:
     problem: str
     scope: Scope
+    worksheet: Worksheet = Worksheet()
+
+
+@dataclass(frozen=True)
+class EditWorksheet:
+    """Something happens to a graded student's row in Moodle."""
+
+    problem: str
+    scope: Scope
+    user: str
+    change: Edit
+
+
+@dataclass(frozen=True)
+class RejudgeGrading:
+    problem: str
+    scope: Scope
+
+
+@dataclass(frozen=True)
+class DeleteGrading:
+    problem: str
+    scope: Scope
+    # Remove only this student.
+    user: str | None = None
+    confirms: bool = True
 
 
 @dataclass(frozen=True)
@@ -206,6 +253,9 @@ Step = (
     | Grade
     | Confirm
     | FillGradebook
+    | EditWorksheet
+    | RejudgeGrading
+    | DeleteGrading
     | Expire
     | Look
 )

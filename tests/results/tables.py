@@ -6,7 +6,7 @@ from datetime import datetime
 from decimal import Decimal
 
 from model import HandIn, Model, Submission
-from scoring import Scale, best
+from scoring import best, rounded
 from steps import TENANT, Scope
 
 
@@ -31,6 +31,7 @@ class Cell:
     score: Decimal | None
     max_score: int | None
     is_withheld: bool
+    teacher_grade: Decimal | None
 
     @property
     def earner(self) -> Submission | None:
@@ -87,9 +88,10 @@ def cell_of(model: Model, scope: Scope, problem: str, entries: list[tuple[Submis
         score, places = best([score for _, score in scored], scale)
         earners, max_score = [scored[place][0] for place in places], scale.points.total
     hand_ins = [one for one, hand_in in entries if hand_in]
-    return Cell(
-        [one for one, _ in entries], hand_ins, accepts, earners, score, max_score, bool(withheld) and not earners
-    )
+    is_withheld = bool(withheld) and not earners
+    kept = [hand_in.student.cell.teacher_grade for one, hand_in in entries if hand_in and not one.is_expired]
+    teacher_grade = next((grade for grade in reversed(kept) if grade is not None), None)
+    return Cell([one for one, _ in entries], hand_ins, accepts, earners, score, max_score, is_withheld, teacher_grade)
 
 
 def late_submissions(model: Model, query: Query) -> int:
@@ -107,18 +109,25 @@ def solved(model: Model, scope: Scope) -> set[tuple[str, str]]:
     return {(one.user, one.problem) for one, verdict in model.counted(scope) if verdict.is_accepted}
 
 
-def scale_of_grade(model: Model, one: Submission) -> Scale | None:
-    """Only a contest or course has points that stay, so an outdated grade without one keeps those of its verdict."""
-    scale = model.scale(one.scope, one.problem)
-    if scale and one.verdict and one.verdict.score and one.scope == TENANT and model.is_outdated(one):
-        return Scale(one.verdict.score.out_of, scale.mode)
-    return scale
+def out_of(model: Model, scope: Scope, problem: str) -> int | None:
+    """What a full grade is worth, or None for pass-fail."""
+    points, scaling = model.points(scope, problem), model.scalings.get((scope, problem))
+    return scaling.maximum if points and scaling and scaling.scales else points
 
 
 def grade(model: Model, hand_in: HandIn) -> Decimal | bool | None:
-    """Its points or, for a pass-fail problem, whether it's solved."""
+    """The judge's points, scaled if the teacher chose that, or whether a pass-fail problem is solved."""
     one = hand_in.submission
     if hand_in.is_withheld or model.is_excluded(one) or not one.verdict:
         return None
-    scale = scale_of_grade(model, one)
-    return best([one.verdict.score], scale)[0] if scale and one.verdict.score else one.verdict.is_accepted
+    scale, full = model.scale(one.scope, one.problem), out_of(model, one.scope, one.problem)
+    if not (scale and full and one.verdict.score):
+        return one.verdict.is_accepted
+    return rounded(best([one.verdict.score], scale)[0] * full / scale.points.total)
+
+
+def gradebook_grade(model: Model, hand_in: HandIn, maximum: int) -> Decimal | None:
+    found = grade(model, hand_in)
+    if found is None or model.is_outdated(hand_in.submission):
+        return None
+    return Decimal(maximum * found) if isinstance(found, bool) else rounded(found, 2)
