@@ -120,7 +120,7 @@ pub(super) async fn moodle_gets_its_files_back(site: &TestApp<Processes>) {
     for line in [
         "\nAnn Lee (3) 5 Abgegeben\n",
         "\nAnn Lee (4) 0 Abgegeben crashed in every case: ValueError",
-        "\nBob Roe none Abgegeben a file of the hand-in was skipped: it is an archive",
+        "\nBob Roe none Abgegeben the grade may be too low: new.rar wasn't read",
         "\nCy Ode (Teilnehmer/in6) none Abgegeben the hand-in with this number is from Team 1",
         "\nGone none no student is number 9",
         "no hand-in from Dee Ray",
