@@ -8,7 +8,7 @@ use judge_relay_grading::download::platforms::{Layout, Platform};
 use judge_relay_grading::download::{Download, zips};
 use judge_relay_grading::grades::hand_in::HandIn;
 use judge_relay_grading::grades::history::Held;
-use judge_relay_grading::grades::memory::Memory;
+use judge_relay_grading::grades::memory::{Change, Memory};
 use judge_relay_grading::hand_ins::files::Found;
 use judge_relay_operations::Outcome;
 use uuid::Uuid;
@@ -95,8 +95,24 @@ impl Admission {
         self.arrivals.insert(user, arrival);
     }
 
-    /// Holds the replaced hand-ins that are only known by their submission, and drops the doubts that the teacher has
-    /// answered.
+    /// Judging takes a while, during which a gradebook may have been filled in from the stored grading.
+    pub async fn refresh(&mut self, run: &Run<'_>) -> Outcome<()> {
+        for (user, mut now) in students::read(run.session, &run.key).await? {
+            if let Some(before) = self.stored.remove(&user).filter(|_| self.held.contains_key(&user)) {
+                now.memory.history = before.memory.history;
+            }
+            self.stored.insert(user, now);
+        }
+        Ok(())
+    }
+
+    /// The number of hand-ins that are held for their participant number, as those of the wrong week's download are.
+    pub fn with_other_number(&self) -> usize {
+        self.held.values().filter(|(_, held)| matches!(held, Held::OtherNumber { .. })).count()
+    }
+
+    /// Holds the replaced hand-ins that are only recognized by their submission, and drops the doubts that the teacher
+    /// has answered.
     pub fn revise(&mut self, judged: &mut Judged, answers: Answers) {
         for one in &judged.graded {
             let user = &one.program.user;
@@ -116,9 +132,7 @@ impl Admission {
     }
 
     fn ignores_unread_files(&self, user: &str, answers: Answers) -> bool {
-        let is_remembered = |(stored, arrival): (&StoredStudent, &Arrival)| {
-            stored.memory.ignores_unread_files && stored.digest == Some(arrival.digest)
-        };
+        let is_remembered = |(stored, arrival)| memory_after(stored, arrival, None).ignores_unread_files;
         answers.ignores_unread_files || self.stored.get(user).zip(self.arrivals.get(user)).is_some_and(is_remembered)
     }
 
@@ -150,18 +164,19 @@ impl Admission {
 
 fn memory_after(stored: &StoredStudent, arrival: &Arrival, submission: Option<Uuid>) -> Memory {
     let mut memory = stored.memory.clone();
-    // A resit has a cell of its own.
-    if stored.number.zip(arrival.number).is_some_and(|(stored, new)| stored != new) {
-        memory = Memory { history: memory.history, ..Memory::default() };
-    }
     let is_same = match stored.digest {
         Some(digest) => digest == arrival.digest,
         None => submission.is_some_and(|id| stored.submissions.contains(&id)),
     };
+    let is_resit = stored.number.zip(arrival.number).is_some_and(|(stored, new)| stored != new);
     if !is_same {
+        let old = Vec::from_iter(stored.digest.into_iter().chain(stored.submissions.first().copied()));
         let new = Vec::from_iter(submission.into_iter().chain([arrival.digest]));
-        memory.history.replace(stored.digest.or(stored.submissions.first().copied()), stored.stands, &new);
-        memory.forget_files();
+        memory.history.replace(&old, stored.stands, &new);
+    }
+    if !is_same || is_resit {
+        let change = Change { old: stored.digest, old_stands: stored.stands, new: arrival.digest, is_resit };
+        memory.change_hand_in(change);
     }
     memory
 }

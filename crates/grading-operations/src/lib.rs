@@ -85,6 +85,7 @@ pub async fn grade(
         rejudging::start(session, &run.key, observer).await?;
     }
     let mut snapshot = Snapshot::take(run, &download, found, verifier).await?;
+    admission.refresh(run).await?;
     admission.revise(&mut snapshot.judged, options.answers);
     snapshot.context.former_ids.retain(|(user, name)| !admission.are_told_apart(user, name));
     let judged = &snapshot.judged;

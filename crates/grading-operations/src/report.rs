@@ -123,7 +123,8 @@ impl Report {
         let verdicts = mem::take(&mut judged.feedback);
         let mut warnings = mem::take(&mut judged.problem_faults);
         let version_id = version.as_ref().map(|version| version.id);
-        let mut batch = Batch { graded: mem::take(&mut judged.graded), ..Batch::default() };
+        let replaced = admission.with_other_number();
+        let mut batch = Batch { graded: mem::take(&mut judged.graded), replaced, ..Batch::default() };
         if run.options.confirms {
             proof::confirm(run.session, &run.key, version_id, slice::from_mut(&mut batch), &mut evidence).await?;
         }

@@ -64,7 +64,7 @@ pub(crate) async fn store(
     version_id: Option<Uuid>,
 ) -> Outcome<()> {
     let Session { pool, tenant, .. } = run.session;
-    let batch_size = batch.current().count();
+    let batch_size = batch.current().count() + batch.replaced;
     let graded = BTreeMap::from_iter(batch.graded.iter().map(|one| (&one.program.user, one)));
     let mut new = BTreeMap::new();
     // If a user has several hand-ins, the one with a submission comes last and stays.

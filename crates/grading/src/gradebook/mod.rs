@@ -22,6 +22,7 @@ use crate::download::Download;
 use crate::download::platforms::{Layout, Platform};
 use crate::grades::assignment::{Assignment, Cell, Lock, Policy, Student};
 use crate::grades::hand_in::HandIn;
+use crate::grades::history::Held;
 use crate::grades::outcome::Outcome;
 use crate::grades::rounded;
 use crate::grades::scaling::Scaling;
@@ -103,7 +104,12 @@ impl Gradebook {
     /// The same for the hand-ins of a stored grading.
     pub fn match_stored(&mut self, file: &Path, hand_ins: &[HandIn]) -> Result<(), GradebookError> {
         let has_rows = self.match_owners(hand_ins.iter().filter_map(|one| Some((one.name.as_deref(), one.number?))));
-        if has_rows { Ok(()) } else { Err(GradebookError::OtherGrading { file: file.to_owned() }) }
+        // The same groups appear in every assignment, but their members' numbers differ.
+        let members = Vec::from_iter(hand_ins.iter().flat_map(|one| one.memory.members.keys()));
+        let has_members = self.assignment.groups.is_none()
+            || members.is_empty()
+            || members.iter().any(|number| self.assignment.students.contains_key(number));
+        if has_rows && has_members { Ok(()) } else { Err(GradebookError::OtherGrading { file: file.to_owned() }) }
     }
 
     /// Takes the name and number of each student or group. Returns whether any of them has a row.
@@ -171,7 +177,15 @@ impl Gradebook {
         let of_stale = (!stale.is_empty()).then(|| {
             format!("these students don't get a grade now, but their cells still contain an earlier one: {stale}")
         });
-        [of_groups, of_locks, of_points, of_zeros, of_stale].into_iter().flatten().collect()
+        let declined = outcomes.iter().filter(|one| one.hand_in.held == Some(Held::Declined));
+        let declined = Vec::from_iter(declined.map(Outcome::label)).join(", ");
+        let of_declined = (!declined.is_empty()).then(|| {
+            format!(
+                "to enter the grades of the later hand-ins that you've kept, fill in the gradebook from the stored \
+                 grading: {declined}"
+            )
+        });
+        [of_groups, of_locks, of_points, of_zeros, of_stale, of_declined].into_iter().flatten().collect()
     }
 }
 

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-/// A student's earlier hand-ins. Each is known by the digest of its files, or by its submission if it was stored
-/// without a digest.
+/// A student's earlier hand-ins. Each is known by the digest of its files and by its submission.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct History(BTreeMap<Uuid, Fate>);
 
@@ -47,12 +46,12 @@ impl History {
         }
     }
 
-    /// Records that a hand-in, which is known by any of `new`, has taken the place of the stored one.
-    pub fn replace(&mut self, stored: Option<Uuid>, stored_stands: bool, new: &[Uuid]) {
+    /// Records that a new hand-in has taken the place of the stored one.
+    pub fn replace(&mut self, stored: &[Uuid], stored_stands: bool, new: &[Uuid]) {
         for fate in self.0.values_mut().filter(|fate| stored_stands && **fate == Fate::Displaced) {
             *fate = Fate::Replaced;
         }
-        self.0.extend(stored.map(|stored| (stored, Fate::Displaced)));
+        self.0.extend(stored.iter().map(|stored| (*stored, Fate::Displaced)));
         self.0.retain(|hand_in, _| !new.contains(hand_in));
     }
 }
@@ -69,7 +68,7 @@ mod tests {
     fn after(hand_ins: &str) -> History {
         let mut history = History::default();
         for (stored, new) in hand_ins.chars().zip(hand_ins.chars().skip(1)) {
-            history.replace(Some(id(stored)), stored != 'w', &[id(new)]);
+            history.replace(&[id(stored)], stored != 'w', &[id(new)]);
         }
         history
     }

@@ -135,6 +135,9 @@ impl<'a> Outcome<'a> {
                 cell.replaced_for.push(assignment.inputs);
             }
         }
+        if self.is_member {
+            memory.update_group_grade();
+        }
     }
 
     /// What the teacher calls the student.

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::grading_route::ACCEPTED;
+use super::grading_route::{ACCEPTED, last_event};
 use super::stored_gradings::{ACCEPTED_AGAIN, GRADING, Teacher, WRONG, cells, worksheet};
 use crate::harness::problems::{upload_pairs, upload_zip, zip_of};
 use crate::harness::wait::until_equal;
@@ -83,6 +83,8 @@ async fn a_replaced_hand_in_only_returns_on_request() {
     let sheet = worksheet("0", "");
     assert_eq!(teacher.answer("", &BOTH, &sheet).await, json!([["0", "10"], "replace_hand_ins"]));
     assert_eq!(teacher.answer("", &BOTH[..1], &sheet).await, json!([["0", ""], "replace_hand_ins"]));
+    let with_notes = [BOTH[0], ("Ann_1", "notes.pdf", "")];
+    assert_eq!(teacher.answer("", &with_notes, &sheet).await, json!([["0", ""], "replace_hand_ins"]));
     for query in ["&replace_hand_ins=false", ""] {
         assert_eq!(teacher.answer(query, &BOTH, &sheet).await, json!([["0", "10"], null]));
     }
@@ -90,9 +92,12 @@ async fn a_replaced_hand_in_only_returns_on_request() {
     assert_eq!(teacher.answer("&replace_hand_ins=true", &BOTH, &sheet).await, json!([["10", "10"], null]));
     assert_eq!(teacher.users().await, json!([["Ann", 1], ["Bob", 1]]));
 
+    teacher.fill("", &worksheet("9", "10")).await;
     let wrong_week = ["Ann_1", "Bob_2", "Cem_3"].map(|student| (student, "b.py", "print(3) # // verdict: wa"));
     assert_eq!(teacher.grade(&wrong_week, "", "").await["unproven"], true);
-    assert_eq!(teacher.answer("", &BOTH, &worksheet("", "")).await, json!([["10", "10"], null]));
+    let zip = zip_of(&BOTH.map(|(student, name, text)| (format!("{student}_assignsubmission_file/{name}"), text)));
+    let report = last_event(&teacher.0, "p/gradings?course_id=c", &[("hand_ins", &zip[..])]).await["report"].take();
+    assert_eq!(json!([report["questions"], report["hand_ins"][0]["grade"]]), json!([[], 9.0]), "{report}");
 }
 
 #[actix::test]
@@ -145,6 +150,10 @@ async fn another_number_is_a_namesake_or_a_resit() {
         assert_eq!(teacher.answer(query, &second, &sheet(7)).await, json!([["0"], null]));
     }
     assert_eq!(teacher.users().await, json!([["Ann", 1], ["Ann (7)", 0], ["Bob", 1]]));
+    let wrong_week = ["Ann_11", "Bob_12", "Cem_13"].map(|student| (student, "b.py", WRONG));
+    let report = teacher.grade_with("", &wrong_week, &sheet(11)).await;
+    assert_eq!(report["report"]["unproven"], true, "Cem's zero is withheld, although only he was judged");
+    teacher.0.print(&["gradings", "delete", "p", "--course", "c", "--user", "Cem", "--confirm"]);
     let resit = [("Ann_9", "a.py", WRONG)];
     assert_eq!(teacher.answer("&same_students=true", &resit, &sheet(9)).await, json!([["0"], null]));
     assert_eq!(teacher.users().await, json!([["Ann", 0], ["Ann (7)", 0], ["Bob", 1]]));
@@ -181,6 +190,10 @@ async fn each_member_of_a_group_has_a_cell_of_their_own() {
     let stored = teacher.fill("", &sheet("", "7")).await.json();
     assert_eq!(grades(&stored), ["0", "7"]);
     assert!(stored["feedback"]["Owls"].as_str().unwrap().contains("points: 0 of 10\n"), "{stored}");
+    assert_eq!(teacher.fill("", &sheet("", "").replace("Participant ", "Participant 5")).await.paths(), ["$"]);
+    teacher.fill("", &sheet("7", "7")).await;
+    let feedback = teacher.stored().await["feedback"]["Owls"].to_string();
+    assert!(feedback.contains("7 of 10, entered by your teacher"), "{feedback}");
 }
 
 #[actix::test]

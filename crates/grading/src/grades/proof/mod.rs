@@ -31,7 +31,7 @@ pub enum Condition {
 #[derive(Default)]
 pub struct Batch {
     pub graded: Vec<Graded>,
-    /// The number of its hand-ins that a stored grading no longer has, because later ones have replaced them.
+    /// The number of its hand-ins that the stored grading doesn't have, because they're held or have been replaced.
     pub replaced: usize,
     /// Whether it has already met [`Condition::SomeoneEarns`] with this version, or the teacher has waived that.
     pub is_cleared: bool,
