@@ -41,8 +41,9 @@ SCOPES = (COURSE, CONTEST, TENANT, Scope("final", "cs1"))
 CASES = ("01", "02", "012")
 PROGRAMS: tuple[Program, ...] = ("012", "012", "01", "01", "02", "12", "0", "0", "1", "1", "2", "", None)
 MODEL_SOLUTIONS = (None, None, "012", "01")
-# No problem is worth more than 1.5 times as much, or less than a grade that's entered by hand.
-MAXIMUMS, HAND_GRADES = (None, 20, 100), (0, 3, 5)
+MAXIMUMS = (None, 20, 100)
+# None of these is above any maximum.
+HAND_GRADES = (0, 3, 5)
 STEP_COUNT = 16
 
 

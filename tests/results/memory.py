@@ -1,5 +1,6 @@
 """Part of the model: what a stored grading remembers, and what it has to ask the teacher."""
 
+from copy import deepcopy
 from dataclasses import dataclass, field
 from decimal import Decimal
 from typing import Literal
@@ -8,7 +9,7 @@ from steps import Worksheet
 
 # The parameter that answers it.
 Question = Literal["update_grades", "ignore_times", "replace_hand_ins", "same_students"]
-# The names and texts of one student's files.
+# The names and texts of one student's files, starting with the main file.
 Content = tuple[tuple[str, str], ...]
 # The download, which a filling doesn't have, and the worksheet.
 Inputs = tuple[bytes | None, str]
@@ -88,21 +89,28 @@ class Student:
     displaced: set[Content] = field(default_factory=set)
     # The teacher chose the later hand-in over these.
     declined: set[Content] = field(default_factory=set)
+    # The last standing hand-in that was displaced, and what we knew about its row at that time.
+    last_standing: tuple[Content, GradeCell] | None = None
 
-    def is_replaced(self, content: Content, stands: bool) -> bool:
-        """`stands` says whether the current hand-in counts as a later one."""
-        return content in self.replaced or (stands and content in self.displaced)
+    def returning(self, content: Content, stands: bool) -> set[Content]:
+        """The replaced hand-ins that these files would bring back. `stands` is about the current hand-in."""
+        replaced = self.replaced | self.displaced if stands else self.replaced
+        return {one for one in replaced if one == content or one[0] == content[0] != self.content[0]}
 
     def hand_in(self, participant: Participant, content: Content, stands: bool, has_worksheet: bool) -> None:
+        if stands and content != self.content:
+            self.replaced |= self.displaced
+            self.last_standing = self.content, deepcopy(self.cell)
         if participant != self.participant:
             self.participant, self.cell = participant, GradeCell()
         if content == self.content:
             return
-        if stands:
-            self.replaced |= self.displaced
+        returning = self.returning(content, stands=True)
         self.displaced.add(self.content)
         for contents in (self.replaced, self.displaced, self.declined):
-            contents.discard(content)
+            contents -= returning
         self.content, self.cell.submission_time = content, None
         if not has_worksheet:
             self.cell.teacher_grade = None
+        if self.last_standing and self.last_standing[0] == content:
+            self.cell, self.last_standing = self.last_standing[1], None

@@ -274,16 +274,18 @@ class Model:
             return "admitted"
         if stored.student.participant != new.participant and step.same_students is None:
             return "same_students"
-        if not stored.student.is_replaced(new.content, stored.download.stands) or step.replace_hand_ins:
+        returning = stored.student.returning(new.content, stored.download.stands)
+        if not returning or step.replace_hand_ins:
             return "admitted"
         if step.replace_hand_ins is False:
-            stored.student.declined.add(new.content)
-        return "declined" if new.content in stored.student.declined else "replace_hand_ins"
+            stored.student.declined |= returning
+        return "declined" if returning & stored.student.declined else "replace_hand_ins"
 
     def store_grading(
-        self, mains: dict[Submission, Student], drafts: list[Submission], graded_at: datetime, has_worksheet: bool
+        self, step: Grade, mains: dict[Submission, Student], drafts: list[Submission], graded_at: datetime, held: int
     ) -> None:
-        download = Download(sum(self.is_reviewable(one) for one in mains))
+        """`held` hand-ins had another participant number. That's what the wrong week's download looks like."""
+        download, has_worksheet = Download(sum(map(self.is_reviewable, mains)) + held), step.worksheet is not None
         for one, student in mains.items():
             assert one.verdict
             merits = [draft.verdict.merit for draft in drafts if draft.user == one.user and draft.verdict]

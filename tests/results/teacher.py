@@ -11,7 +11,7 @@ import tables
 from comparisons import Comparer, source_of
 from installation import Json, ServiceError, Tenant, checked, scope_flags, scope_ids, zipped
 from memory import Content, Inputs, Participant, Question, Scaling, Student, choose_scaling
-from model import Model
+from model import Model, Submission
 from moodle import Assignment, participant_of
 from steps import (
     TENANT,
@@ -82,7 +82,15 @@ class Teacher:
                     expected.rows[user] = {"grade": None, "needs_teacher": False}
                 case question:
                     expected.rows[user], expected.questions[user] = {"grade": None}, question
-        self.record_grading(step, began_at, {user: files[user] for user in admitted}, admitted if is_stored else {})
+        mains, drafts = self.record_submissions(step, began_at, {user: files[user] for user in admitted})
+        if is_stored:
+            if missing := admitted.keys() - {one.user for one in mains}:
+                raise ServiceError("a grading didn't submit a hand-in", *missing)
+            held = list(expected.questions.values()).count("same_students")
+            model.store_grading(step, {one: admitted[one.user] for one in mains}, drafts, self.tenant.now(), held)
+            if step.confirms:
+                model.confirm(*where, list(admitted))
+        model.settle()
         if report and scaling:
             self.fill(step, scaling, (download, worksheet), list(admitted), list(contents), report, expected)
         if report:
@@ -120,10 +128,10 @@ class Teacher:
         gradings = self.tenant.get("/v1/admin/gradings").json()["items"]
         return any(datetime.fromisoformat(one["graded_at"]) > began_at for one in gradings)
 
-    def record_grading(
-        self, step: Grade, began_at: datetime, files: dict[str, Files], stored: dict[str, Student]
-    ) -> None:
-        """Tells the model what the grading has submitted of these files, and whom it has stored."""
+    def record_submissions(
+        self, step: Grade, began_at: datetime, files: dict[str, Files]
+    ) -> tuple[list[Submission], list[Submission]]:
+        """Tells the model what the grading has submitted of these files. Returns the main files and the drafts."""
         model, where, drafts = self.model, (step.scope, step.problem), []
         for submission in self.comparer.new_submissions():
             if not (one := files.get(user := submission["user_id"])):
@@ -135,15 +143,9 @@ class Teacher:
             model.judge(new)
             if not is_main:
                 drafts.append(new)
-        mains = {user: main for user, one in files.items() if (main := model.handed_in(*where, user, one.main))}
-        model.targets |= {Target(step.name, user): main for user, main in mains.items()}
-        if missing := stored.keys() - mains.keys():
-            raise ServiceError("a grading didn't submit a hand-in", *missing)
-        students = {mains[user]: student for user, student in stored.items()}
-        model.store_grading(students, drafts, self.tenant.now(), step.worksheet is not None)
-        if step.confirms:
-            model.confirm(*where, list(stored))
-        model.settle()
+        mains = [main for user, one in files.items() if (main := model.handed_in(*where, user, one.main))]
+        model.targets |= {Target(step.name, main.user): main for main in mains}
+        return mains, drafts
 
     # Worksheets
 
