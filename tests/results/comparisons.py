@@ -348,7 +348,8 @@ class Comparer:
         grade, out_of = tables.grade(self.model, hand_in), tables.out_of(self.model, one.scope, one.problem)
         if kept is not None:
             maximum = self.model.scalings[one.scope, one.problem].maximum
-            return row | {"grade": kept, "feedback": f"points: {plain(kept)} of {maximum}, entered by your teacher"}
+            feedback = f"points: {plain(kept)} of {maximum}, entered by your teacher"
+            return row | {"grade": kept, "feedback": None if self.model.lacks_proof(hand_in) else feedback}
         if isinstance(grade, bool):
             return row | {"solved": grade, "feedback": f"solved: {'yes' if grade else 'no'}"}
         if grade is not None:
@@ -357,7 +358,7 @@ class Comparer:
 
     def compare_report(self, report: Json, rows: dict[str, Json], questions: dict[str, Question]) -> None:
         """The response to a grading or a filling. The rows and the questions are by user."""
-        found = {row["stored_user_id"] or row["student"]: row for row in report["hand_ins"]}
+        found = {row["stored_user_id"] or row["student"].split()[0]: row for row in report["hand_ins"]}
         flagged = {user: {"needs_teacher": True} for user in questions}
         self.expect_rows("report", found, {user: row | flagged.get(user, {}) for user, row in rows.items()})
         asked = [[one["parameter"], name.split()[0]] for one in report["questions"] for name in one["students"]]

@@ -346,6 +346,10 @@ class Model:
         judged = sum(map(self.is_reviewable, remaining)) + max(download.judged - len(remaining), 0)
         return judged >= 3 and download.cleared_for != self.current(one.problem)
 
+    def lacks_proof(self, hand_in: HandIn) -> bool:
+        one = hand_in.submission
+        return self.is_reviewable(one) and (self.is_suspect(hand_in) or not self.is_proven(one.scope, one.problem))
+
     def confirm(self, scope: Scope, problem: str, users: list[str] | None = None) -> None:
         """Confirms what's missing now, for the hand-ins of these users or else for all."""
         for hand_in in self.reviewable(scope, problem):
@@ -365,7 +369,7 @@ class Model:
             if current in one.submission.kept_for and self.is_standing(one.submission):
                 one.is_withheld = one.needs_grading
         for one in hand_ins:
-            one.is_withheld = one.needs_grading or self.is_suspect(one) or not self.is_proven(scope, problem)
+            one.is_withheld = one.needs_grading or self.lacks_proof(one)
 
     # What follows from any action without anybody asking
 

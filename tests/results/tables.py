@@ -110,24 +110,26 @@ def solved(model: Model, scope: Scope) -> set[tuple[str, str]]:
 
 
 def out_of(model: Model, scope: Scope, problem: str) -> int | None:
-    """What a full grade is worth, or None for pass-fail."""
+    """What a full grade is worth. A pass-fail problem has no worth until a worksheet gives it one."""
     points, scaling = model.points(scope, problem), model.scalings.get((scope, problem))
-    return scaling.maximum if points and scaling and scaling.scales else points
+    return scaling.maximum if scaling and (scaling.scales or not points) else points
 
 
 def grade(model: Model, hand_in: HandIn) -> Decimal | bool | None:
-    """The judge's points, scaled if the teacher chose that, or whether a pass-fail problem is solved."""
+    """The judge's points, scaled if the teacher chose that, or else whether a pass-fail problem is solved."""
     one = hand_in.submission
     if hand_in.is_withheld or model.is_excluded(one) or not one.verdict:
         return None
     scale, full = model.scale(one.scope, one.problem), out_of(model, one.scope, one.problem)
-    if not (scale and full and one.verdict.score):
+    if not full:
         return one.verdict.is_accepted
-    return rounded(best([one.verdict.score], scale)[0] * full / scale.points.total)
+    if not (scale and one.verdict.score):
+        return Decimal(full * one.verdict.is_accepted)
+    points = best([one.verdict.score], scale)[0]
+    scaling = model.scalings.get((one.scope, one.problem))
+    return rounded(points * full / scale.points.total, 2) if scaling and scaling.scales else points
 
 
-def gradebook_grade(model: Model, hand_in: HandIn, maximum: int) -> Decimal | None:
+def gradebook_grade(model: Model, hand_in: HandIn) -> Decimal | None:
     found = grade(model, hand_in)
-    if found is None or model.is_outdated(hand_in.submission):
-        return None
-    return Decimal(maximum * found) if isinstance(found, bool) else rounded(found, 2)
+    return None if found is None or model.is_outdated(hand_in.submission) else rounded(Decimal(found), 2)

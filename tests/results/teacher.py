@@ -159,7 +159,7 @@ class Teacher:
 
     def report_of(self, response: Json, is_rejected: bool) -> Json | None:
         """The response holds either a report or an error."""
-        paths = [one["path"] for one in response.get("error", {}).get("errors", [])]
+        paths = [one["path"] for one in response.get("error", {}).get("problems", [])]
         if is_rejected and paths != ["query scale"]:
             raise ServiceError("the question about scaling wasn't asked", str(response.get("error")))
         if not is_rejected and "report" not in response:
@@ -199,7 +199,7 @@ class Teacher:
         for user in users:
             hand_in = self.model.gradings[where][user]
             participant, cell = hand_in.student.participant, hand_in.student.cell
-            grade = tables.gradebook_grade(self.model, hand_in, scaling.maximum)
+            grade = tables.gradebook_grade(self.model, hand_in)
             outcome = cell.fill(cells[participant], assignment.submission_time(participant), grade, options, inputs)
             if isinstance(outcome, Decimal):
                 cells[participant] = outcome
