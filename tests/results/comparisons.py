@@ -343,7 +343,7 @@ class Comparer:
         self.expect("grading: outdated", report["outdated"], any(map(self.model.is_outdated, counted)), where)
 
     def expected_hand_in(self, hand_in: HandIn) -> Json:
-        one, kept = hand_in.submission, hand_in.student.cell.teacher_grade
+        one, kept = hand_in.submission, tables.kept_grade(self.model, hand_in)
         row: Json = {"submission_id": one, "grade": None, "solved": None, "feedback": None, "kept": kept is not None}
         grade, out_of = tables.grade(self.model, hand_in), tables.out_of(self.model, one.scope, one.problem)
         if kept is not None:

@@ -95,7 +95,9 @@ class Student:
     def returning(self, content: Content, stands: bool) -> set[Content]:
         """The replaced hand-ins that these files would bring back. `stands` is about the current hand-in."""
         replaced = self.replaced | self.displaced if stands else self.replaced
-        return {one for one in replaced if one == content or one[0] == content[0] != self.content[0]}
+        # The main file is enough to recognize one, unless a hand-in that may stay or return has it too.
+        allowed = {one[0] for one in {self.content} | self.displaced - replaced}
+        return {one for one in replaced if one == content or (one[0] == content[0] and one[0] not in allowed)}
 
     def hand_in(self, participant: Participant, content: Content, stands: bool, has_worksheet: bool) -> None:
         if stands and content != self.content:

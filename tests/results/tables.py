@@ -89,8 +89,9 @@ def cell_of(model: Model, scope: Scope, problem: str, entries: list[tuple[Submis
         earners, max_score = [scored[place][0] for place in places], scale.points.total
     hand_ins = [one for one, hand_in in entries if hand_in]
     is_withheld = bool(withheld) and not earners
-    kept = [hand_in.student.cell.teacher_grade for one, hand_in in entries if hand_in and not one.is_expired]
-    teacher_grade = next((grade for grade in reversed(kept) if grade is not None), None)
+    # Only the grading's own contest or course shows it.
+    own = [hand_in for one, hand_in in entries if hand_in and one.scope == scope and not one.is_expired]
+    teacher_grade = own[0].student.cell.teacher_grade if own else None
     return Cell([one for one, _ in entries], hand_ins, accepts, earners, score, max_score, is_withheld, teacher_grade)
 
 
@@ -128,6 +129,12 @@ def grade(model: Model, hand_in: HandIn) -> Decimal | bool | None:
     points = best([one.verdict.score], scale)[0]
     scaling = model.scalings.get((one.scope, one.problem))
     return rounded(points * full / scale.points.total, 2) if scaling and scaling.scales else points
+
+
+def kept_grade(model: Model, hand_in: HandIn) -> Decimal | None:
+    """The teacher's grade, as long as it differs from the judge's."""
+    kept, judged = hand_in.student.cell.teacher_grade, grade(model, hand_in)
+    return None if judged is not None and kept == rounded(Decimal(judged), 2) else kept
 
 
 def gradebook_grade(model: Model, hand_in: HandIn) -> Decimal | None:

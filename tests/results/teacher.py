@@ -245,7 +245,7 @@ class Teacher:
     def delete(self, step: DeleteGrading) -> None:
         flags = scope_flags(step.scope) + [f"--user={step.user}"] * bool(step.user) + ["--confirm"] * step.confirms
         code, output = self.tenant.command("gradings", "delete", step.problem, *flags)
-        if code != 0:
+        if code != (0 if step.confirms else 1):
             raise ServiceError("deleting a grading failed", output)
         if step.confirms and step.user:
             self.model.remove_student(step.scope, step.problem, step.user)
