@@ -390,6 +390,8 @@ CREATE TABLE gradings (
     course_id text COLLATE "C" NOT NULL,
     contest_id text COLLATE "C" NOT NULL,
     has_unchecked_driver boolean NOT NULL DEFAULT false,
+    maximum bigint,
+    unscaled_points bigint,
     CONSTRAINT gradings_pkey PRIMARY KEY (tenant, problem_id, course_id, contest_id)
 );
 
@@ -402,9 +404,8 @@ CREATE TABLE hand_ins (
     submission_id uuid,
     graded_at timestamp with time zone NOT NULL,
     details text COLLATE "C",
-    written_grades bigint[] NOT NULL DEFAULT '{}'::bigint[],
-    earlier_scores jsonb NOT NULL DEFAULT '[]'::jsonb,
     cleared_version uuid,
+    memory jsonb NOT NULL DEFAULT '{}'::jsonb,
     CONSTRAINT hand_ins_pkey PRIMARY KEY (tenant, course_id, contest_id, problem_id, user_id),
     CONSTRAINT hand_ins_submission_id_fkey FOREIGN KEY (submission_id) REFERENCES submissions(id) ON DELETE CASCADE
 );
