@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::grading_route::{ACCEPTED, last_event};
 use super::stored_gradings::{ACCEPTED_AGAIN, GRADING, Teacher, WRONG, cells, worksheet};
-use crate::harness::problems::{upload_pairs, upload_zip, zip_of};
+use crate::harness::problems::{upload_pairs, zip_of};
 use crate::harness::wait::until_equal;
 
 const BOTH: [(&str, &str, &str); 2] = [("Ann_1", "a.py", ACCEPTED), ("Bob_2", "a.py", ACCEPTED)];
@@ -24,27 +24,6 @@ impl Teacher {
         let results = self.0.read("/v1/results?course_id=c", "operator").await;
         results["items"].as_array().unwrap().iter().map(|row| json!([row["user_id"], row["solved"]])).collect()
     }
-}
-
-#[actix::test]
-async fn the_scaling_is_asked_for_once() {
-    let teacher = Teacher::new().await;
-    let options = serde_json::from_value(json!({"points": "12"})).unwrap();
-    let cases = zip_of(&[("1.in", "1"), ("1.out", "1")]);
-    upload_zip(&teacher.0.database.pool, "default", "p", &cases, options).await.unwrap();
-    let sheet = worksheet("", "").replace(",10\n", ",100\n");
-    let rejected = teacher.grade_with("&rejudge=true", &BOTH, &sheet).await;
-    assert_eq!(rejected["error"]["problems"][0]["path"], "query scale", "{rejected}");
-
-    assert_eq!(teacher.answer("&rejudge=true&scale=true", &BOTH, &sheet).await, json!([["100", "100"], null]));
-    assert_eq!(cells(&teacher.fill("", &sheet).await.json()), ["100", "100"]);
-    let stored = teacher.stored().await;
-    assert_eq!(stored["hand_ins"][0]["grade"], 100.0);
-    assert!(stored["feedback"]["Ann"].as_str().unwrap().contains("points: 100 of 100"), "{stored}");
-
-    assert_eq!(cells(&teacher.fill("&scale=false", &sheet).await.json()), ["12", "12"]);
-    assert_eq!(cells(&teacher.fill("", &sheet).await.json()), ["12", "12"]);
-    assert_eq!(teacher.fill("", &worksheet("", "")).await.paths(), ["query scale"]);
 }
 
 #[actix::test]

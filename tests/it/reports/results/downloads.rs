@@ -75,6 +75,7 @@ async fn downloads_are_graded() {
             &gradebook::moodle_gets_its_files_back,
             &gradebook::a_row_gets_only_its_own_hand_in,
             &gradebook::a_zero_shows_one_try,
+            &gradebook::the_scaling_is_asked_for_once,
             &gradebook::a_second_grading_keeps_her_changes,
             &gradebook::a_platform_gives_the_keys_of_its_pattern,
             &gradebook::route_and_command_agree,

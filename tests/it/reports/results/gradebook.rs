@@ -184,6 +184,28 @@ pub(super) async fn a_row_gets_only_its_own_hand_in(site: &TestApp<Processes>) {
     assert!(text.contains("users: 1; without a grade: 1"), "{text}");
 }
 
+pub(super) async fn the_scaling_is_asked_for_once(site: &TestApp<Processes>) {
+    let teacher = Teacher::new(site).await;
+    let sheet = |grade| worksheet(&[(1, "Ann", grade)]).replace("5,00", "100,00");
+    teacher.write("sheet.csv", sheet(""));
+    teacher.write("all.zip", zip_of(&[(path("Ann_1", "a.py"), RIGHT)]));
+    assert!(teacher.grade(1, MOODLE).contains("--scale must be true or false, because the problem has 5 points"));
+    teacher.grade(0, &format!("{MOODLE} --scale"));
+
+    let Assignment { folder, course, .. } = &teacher.assignment;
+    let show = |options: &str| {
+        let mut command = site.command(&["gradings", "show", course, "--course", course]);
+        String::from_utf8(command.args(options.split(' ')).current_dir(folder).output().unwrap().stdout).unwrap()
+    };
+    for (answer, grade, feedback) in [("", "100", "100 of 100"), (" --scale=false", "5", "5 of 5"), ("", "5", "5 of 5")]
+    {
+        fs::remove_file(folder.path().join("grades.csv")).unwrap();
+        show(&format!("--gradebook sheet.csv --grades grades.csv{answer}"));
+        assert_eq!(teacher.assignment.read("grades.csv"), sheet(grade));
+        assert!(show("--user Ann").contains(&format!("points: {feedback}")));
+    }
+}
+
 pub(super) async fn a_zero_shows_one_try(site: &TestApp<Processes>) {
     let teacher = Teacher::new(site).await;
     teacher.write(&format!("all/{}", path("Ann_1", "a.py")), "open('word' + '.txt')\ninput('Word: ')");

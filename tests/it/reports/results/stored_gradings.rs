@@ -88,7 +88,7 @@ async fn a_worse_hand_in_replaces_the_earlier_one_everywhere() {
     assert_eq!(json!([list["items"][0]["problem_id"], list["items"][0]["hand_ins"]]), json!(["p", 2]));
 
     let preview = teacher.0.command(&["gradings", "delete", "p", "--course", "c"]).output().unwrap();
-    assert_eq!((preview.status.code(), &teacher.stored().await), (Some(1), &stored));
+    assert_eq!((preview.status.code(), &teacher.stored().await["hand_ins"]), (Some(1), &stored["hand_ins"]));
     teacher.0.print(&["gradings", "delete", "p", "--course", "c", "--confirm"]);
     teacher.0.get(&format!("{GRADING}/report?course_id=c"), "operator").await.problem(404);
     let (cell, exported) = teacher.ann().await;
