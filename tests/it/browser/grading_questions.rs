@@ -140,5 +140,7 @@ fn an_answer_stays_with_its_files() {
         teacher.press("#grades [name=fill]").await;
         teacher.press("[name=answer][value='update_grades=false']").await;
         teacher.sees(&format!("Ann,0 (entered by hand),{bob}")).await;
+        let next_query = browser.run("return resent(shownRequest, {}).url.search").await;
+        assert_eq!(next_query, "?course_id=cs1&keep_grades=true");
     });
 }

@@ -6,6 +6,7 @@
  * @property {GradingKey} key
  * @property {URL} url Its query has the teacher's answers, so they can't reach other files or another class.
  * @property {FormData | File} [body] A download with its gradebook, or a gradebook for a stored grading.
+ * @property {Record<string, string>} [answer] The part of the query that answers a question of the last report.
  * @property {string} [method] By default, it's POST.
  */
 
@@ -37,16 +38,17 @@ function gradingUrl(form, { problem_id, ...scope }, route) {
 }
 
 /**
- * The same files with the same answers, and these changes to the query. A rejudge is never repeated by itself.
+ * The same files and options, with these changes to the query. A rejudge is never repeated by itself. Neither is an
+ * answer about the listed students: the service remembers it, and it must not reach other students or later grades.
  * @param {GradingRequest} request
  * @param {Record<string, string>} changes
  * @returns {GradingRequest}
  */
 function resent(request, changes) {
   const url = new URL(request.url);
-  url.searchParams.delete("rejudge");
+  for (const name of ["rejudge", ...Object.keys(request.answer ?? {})]) url.searchParams.delete(name);
   for (const [name, value] of Object.entries(changes)) url.searchParams.set(name, value);
-  return { ...request, url };
+  return { ...request, url, answer: undefined };
 }
 
 /**
@@ -151,8 +153,10 @@ function nextRequest(form, button, shown, labels) {
   const either = (route, changes) =>
     shown.body instanceof FormData ? resent(shown, changes) : storedRequestOf(form, shown.key, route);
   switch (button.name) {
-    case "answer":
-      return resent(shown, Object.fromEntries(new URLSearchParams(button.value)));
+    case "answer": {
+      const answer = Object.fromEntries(new URLSearchParams(button.value));
+      return { ...resent(shown, answer), answer };
+    }
     case "fill":
       return fillingRequestOf(form, shown.key, labels);
     case "confirm":

@@ -61,12 +61,13 @@ impl Folder {
         let mut parent = self;
         let mut outer = self;
         let mut has_rivals = false;
-        while let Some((name, inner)) = outer.only_folder_with_programs() {
+        while let Some((name, inner)) = outer.fullest_folder() {
             let is_alone = outer.folders.len() == 1 && outer.hand_ins() == 1;
-            let is_outer = match is_alone {
+            let is_outer = if path.as_os_str().is_empty() {
+                is_alone || inner.outnumbers_rest_of(outer)
+            } else {
                 // A folder within an outer one is another only if it may have a class somewhere below.
-                true => path.as_os_str().is_empty() || (!outer.is_project() && inner.may_lead_to_students()),
-                false => inner.outnumbers(outer.hand_ins() - 1),
+                is_alone && !outer.is_project() && inner.may_lead_to_students()
             };
             if !is_outer {
                 break;
@@ -115,9 +116,8 @@ impl Folder {
         self.folders.iter().filter(|(_, folder)| folder.has_programs())
     }
 
-    fn only_folder_with_programs(&self) -> Option<(&String, &Folder)> {
-        let mut folders = self.folders_with_programs();
-        folders.next().filter(|_| folders.next().is_none())
+    fn fullest_folder(&self) -> Option<(&String, &Folder)> {
+        self.folders_with_programs().max_by_key(|(_, folder)| folder.containers())
     }
 
     /// The number of subfolders and archives that may have a program.
@@ -144,9 +144,17 @@ impl Folder {
         !self.is_project() && (self.hand_ins() > 1 || self.containers() > self.count(Kind::Archive))
     }
 
-    /// Whether this may be the class, with so many stray programs beside it. A student often has two loose programs.
-    fn outnumbers(&self, strays: usize) -> bool {
-        !self.is_project() && (self.containers() > strays.max(1) || self.hand_ins() > strays + 1)
+    /// Whether this may be the class, and the other programs in `top` stray ones, such as a model solution.
+    fn outnumbers_rest_of(&self, top: &Folder) -> bool {
+        let strays = top.hand_ins() - 1;
+        let has_more_containers = self.containers() > strays.max(1);
+        if top.folders_with_programs().count() == 1 {
+            // A student often has two loose programs.
+            return !self.is_project() && (has_more_containers || self.hand_ins() > strays + 1);
+        }
+        // If an exercise has parts, other students have subfolders too.
+        let nested = top.folders_with_programs().filter(|(_, folder)| folder.containers() > 1).count();
+        has_more_containers && self.has_only_containers() && nested == 1
     }
 }
 
@@ -183,6 +191,10 @@ mod tests {
             ("ann/main.py ann/helper.py bob/report.pdf", ""),
             ("week2/ann/main.py week2/bob/main.py week2/cem/main.py notes.txt", "week2"),
             ("week2/ann/a.py week2/bob.tgz week2/task.pdf week2/Thumbs.db desktop.ini", "week2"),
+            ("ann/a.py ann/b.py ann/c.py bob/a.py", ""),
+            ("ann/1/a.py ann/2/a.py ann/3/a.py bob/1/a.py bob/2/a.py", ""),
+            ("ann/old/a.py ann/new/a.py bob/a.py cem/a.py", ""),
+            ("week2/ann.zip week2/bob/old/a.py week2/bob/new/a.py", "week2"),
             ("week2/ann/a.py week2/bob/", "week2"),
             ("cs1/week2/ann.zip cs1/week2/bob.zip cs1/grades.csv", "cs1/week2"),
             ("week2/week2/ann/src/a.py week2/week2/bob/a.py", "week2/week2"),
@@ -211,6 +223,7 @@ mod tests {
             ("week2/ann/a.py week2/bob/a.py solution.py", "week2", "ann, bob", "solution, week2"),
             ("week2/ann.py week2/bob.py week2/cem.py starter.zip", "week2", "ann, bob, cem", "starter, week2"),
             ("week2/ann/a.py week2/bob/a.py docs/task.pdf", "week2", "ann, bob", "docs, week2"),
+            ("week2/ann/main.py week2/bob/main.py solution/main.py", "week2", "ann, bob", "solution, week2"),
             ("week2/ann.py week2/bob.py feedback/", "week2", "ann, bob", "feedback, week2"),
         ] {
             let zip = zip_of(paths);
