@@ -441,6 +441,7 @@ class ResultCell(TypedDict):
     solved_at: NotRequired[str | None]
     submission_id: NotRequired[str | None]
     submitted_at: NotRequired[str | None]
+    teacher_grade: NotRequired[str | None]
     unjudged: bool
     withheld: bool
 

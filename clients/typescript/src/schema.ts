@@ -997,6 +997,7 @@ export interface components {
             submission_id?: string | null;
             /** Format: date-time */
             submitted_at?: string | null;
+            teacher_grade?: string | null;
             unjudged: boolean;
             withheld: boolean;
         };
