@@ -99,7 +99,7 @@ class Student:
         allowed = {one[0] for one in {self.content} | self.displaced - replaced}
         return {one for one in replaced if one == content or (one[0] == content[0] and one[0] not in allowed)}
 
-    def hand_in(self, participant: Participant, content: Content, stands: bool, has_worksheet: bool) -> None:
+    def hand_in(self, participant: Participant, content: Content, stands: bool) -> None:
         if stands and content != self.content:
             self.replaced |= self.displaced
             self.last_standing = self.content, deepcopy(self.cell)
@@ -111,8 +111,6 @@ class Student:
         self.displaced.add(self.content)
         for contents in (self.replaced, self.displaced, self.declined):
             contents -= returning
-        self.content, self.cell.submission_time = content, None
-        if not has_worksheet:
-            self.cell.teacher_grade = None
+        self.content, self.cell = content, GradeCell(self.cell.writes)
         if self.last_standing and self.last_standing[0] == content:
             self.cell, self.last_standing = self.last_standing[1], None

@@ -282,10 +282,10 @@ class Model:
         return "declined" if returning & stored.student.declined else "replace_hand_ins"
 
     def store_grading(
-        self, step: Grade, mains: dict[Submission, Student], drafts: list[Submission], graded_at: datetime, held: int
+        self, mains: dict[Submission, Student], drafts: list[Submission], graded_at: datetime, held: int
     ) -> None:
         """`held` hand-ins had another participant number. That's what the wrong week's download looks like."""
-        download, has_worksheet = Download(sum(map(self.is_reviewable, mains)) + held), step.worksheet is not None
+        download = Download(sum(map(self.is_reviewable, mains)) + held)
         for one, student in mains.items():
             assert one.verdict
             merits = [draft.verdict.merit for draft in drafts if draft.user == one.user and draft.verdict]
@@ -294,7 +294,7 @@ class Model:
             earlier = self.hand_in(one.scope, one.problem, one.user)
             was_released = earlier is not None and earlier.submission is one and not earlier.is_withheld
             if earlier and not earlier.submission.is_expired:
-                earlier.student.hand_in(student.participant, student.content, earlier.download.stands, has_worksheet)
+                earlier.student.hand_in(student.participant, student.content, earlier.download.stands)
                 student = earlier.student
             hand_in = HandIn(one, student, graded_at, download, needs_grading, needs_grading or not was_released)
             self.gradings.setdefault((one.scope, one.problem), {})[one.user] = hand_in

@@ -89,9 +89,9 @@ def cell_of(model: Model, scope: Scope, problem: str, entries: list[tuple[Submis
         earners, max_score = [scored[place][0] for place in places], scale.points.total
     hand_ins = [one for one, hand_in in entries if hand_in]
     is_withheld = bool(withheld) and not earners
-    # Only the grading's own contest or course shows it.
-    own = [hand_in for one, hand_in in entries if hand_in and one.scope == scope and not one.is_expired]
-    teacher_grade = own[0].student.cell.teacher_grade if own else None
+    # It only shows beside the result that it differs from.
+    shown = [hand_in for one, hand_in in entries if hand_in and not one.is_expired and (one in earners or not earners)]
+    teacher_grade = shown[-1].student.cell.teacher_grade if shown else None
     return Cell([one for one, _ in entries], hand_ins, accepts, earners, score, max_score, is_withheld, teacher_grade)
 
 

@@ -87,7 +87,7 @@ class Teacher:
             if missing := admitted.keys() - {one.user for one in mains}:
                 raise ServiceError("a grading didn't submit a hand-in", *missing)
             held = list(expected.questions.values()).count("same_students")
-            model.store_grading(step, {one: admitted[one.user] for one in mains}, drafts, self.tenant.now(), held)
+            model.store_grading({one: admitted[one.user] for one in mains}, drafts, self.tenant.now(), held)
             if step.confirms:
                 model.confirm(*where, list(admitted))
         model.settle()
