@@ -352,7 +352,7 @@ async fn an_unread_file_matters_only_if_it_could_be_the_hand_in(site: &TestApp<P
 
 /// The sample comes first, so `1.in` is the second case.
 async fn a_case_has_one_number_everywhere(site: &TestApp<Processes>) {
-    let cases = [("sample.in", "2"), ("sample.out", "4"), ("1.in", "3"), ("1.out", "6")];
+    let cases = [("sample.in", "2"), ("sample.out", "4"), ("1.in", "3"), ("1.out", "6"), ("z.in", "2"), ("z.out", "4")];
     let class = Class::new(site, &[&cases[..], &MODEL].concat()).await;
     let report = class.grade(&download("a.py", &[PLUS_TWO]), "").await;
     assert_eq!(column(&report, "remark"), json!(["fails case 2: wrong answer"]));
