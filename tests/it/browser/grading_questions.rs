@@ -4,8 +4,17 @@ use std::fs;
 
 use tempfile::TempDir;
 
-use super::{ACCEPTED, Dashboard, json, on_dashboard};
+use super::{ADMIN_TOKEN, Dashboard, json};
+use crate::harness::app::TestApp;
 use crate::harness::problems::{upload_zip, zip_of, zip_of_pairs};
+
+const RIGHT: &str = "print(input())";
+
+/// Only our own judger supports points.
+fn with_judger(test: impl AsyncFnOnce(&Dashboard)) {
+    let open = async { Dashboard::open(TestApp::builder().judger("python").in_process().await, ADMIN_TOKEN).await };
+    actix::System::new().block_on(async { test(&open.await).await });
+}
 
 /// The Grading page for a problem with 12 points.
 struct Teacher<'a> {
@@ -44,14 +53,14 @@ impl Teacher<'_> {
 
 #[test]
 fn a_teacher_says_who_the_students_are_and_removes_wrong_ones() {
-    on_dashboard(async |dashboard| {
+    with_judger(async |dashboard| {
         let browser = &dashboard.browser;
         let teacher = Teacher::new(dashboard).await;
         let counted = async || {
             let query = "select user_id from submissions where excluded_at is null order by 1";
             dashboard.app.database.rows(query).await
         };
-        teacher.choose("hand_ins", "a.zip", zip_of(&[("zed/ann.cpp", ACCEPTED), ("zed/bob.cpp", ACCEPTED)])).await;
+        teacher.choose("hand_ins", "a.zip", zip_of(&[("zed/ann.py", RIGHT), ("zed/bob.py", RIGHT)])).await;
         teacher.press("#grading button").await;
         browser.until_it_says("If it's the class, the students are ann, bob. If it's one student, you get zed.").await;
         dashboard.check("grading-outer-folder").await;
@@ -73,7 +82,7 @@ fn a_teacher_says_who_the_students_are_and_removes_wrong_ones() {
         assert_eq!(counted().await, ["ann"]);
 
         // The answer was about the other zip.
-        teacher.choose("hand_ins", "b.zip", zip_of(&[("cem/total.cpp", ACCEPTED)])).await;
+        teacher.choose("hand_ins", "b.zip", zip_of(&[("cem/total.py", RIGHT)])).await;
         teacher.press("#grading button").await;
         browser.press("dialog button[value=student]").await;
         teacher.sees("cem,12").await;
@@ -90,17 +99,17 @@ fn a_teacher_says_who_the_students_are_and_removes_wrong_ones() {
 
 #[test]
 fn an_answer_stays_with_its_files() {
-    on_dashboard(async |dashboard| {
+    with_judger(async |dashboard| {
         let browser = &dashboard.browser;
         let teacher = Teacher::new(dashboard).await;
         let download = |folder: &str, program: &str| {
-            let ann = (format!("{folder}_assignsubmission_file/a.cpp"), program);
-            zip_of(&[ann, ("Bob_2_assignsubmission_file/a.cpp".to_owned(), ACCEPTED)])
+            let ann = (format!("{folder}_assignsubmission_file/a.py"), program);
+            zip_of(&[ann, ("Bob_2_assignsubmission_file/a.py".to_owned(), RIGHT)])
         };
         let worksheet = "Identifier,Full name,Grade,Maximum grade\nParticipant 1,Ann,,100\nParticipant 2,Bob,9,100\n";
-        let wrong = "int main(){} // verdict: wrong_answer";
+        let wrong = "print(0)";
         let bob = "Bob,9 (entered by hand)";
-        teacher.choose("hand_ins", "first.zip", download("Ann_1", ACCEPTED)).await;
+        teacher.choose("hand_ins", "first.zip", download("Ann_1", RIGHT)).await;
         teacher.choose("gradebook", "sheet.csv", worksheet).await;
         teacher.press("#grading button").await;
         browser.until_it_says("Scale the grades?").await;
@@ -112,7 +121,7 @@ fn an_answer_stays_with_its_files() {
         teacher.press("#grading button").await;
         teacher.sees(&format!("Ann,0,{bob}")).await;
 
-        teacher.choose("hand_ins", "first-again.zip", download("Ann_1", ACCEPTED)).await;
+        teacher.choose("hand_ins", "first-again.zip", download("Ann_1", RIGHT)).await;
         teacher.press("#grading button").await;
         browser
             .until("document.querySelector('#grades:focus #grades-replace_hand_ins')?.innerText.includes('Ann')")
