@@ -386,9 +386,10 @@ class Generator:
         self.answer(step, replace(step, replace_hand_ins=self.chance(0.5)))
 
     def change_number(self) -> None:
-        first, *others = self.download()
+        """It's a namesake, a resit, or another assignment's download, where the numbers differ too."""
         original = self.grading(self.gradings()[-1].download)
-        step = self.grading((replace(first, has_other_number=not original.download[0].has_other_number), *others[:1]))
+        first, *others = self.random.choice([self.download(), original.download, self.download(is_wrong_week=True)])
+        step = self.grading((replace(first, has_other_number=not original.download[0].has_other_number), *others))
         self.answer(step, replace(step, same_students=self.chance(0.5)))
         if self.chance(0.3):
             self.send(original)

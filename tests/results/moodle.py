@@ -40,7 +40,7 @@ class Assignment:
                 grades.append(Decimal(change))
 
     def submission_time(self, participant: Participant) -> str:
-        return f"Monday, 7 January 2030, 9:{self.submission_counts[participant]:02} AM"
+        return f"Monday, 7 January 2030, {participant.number % 10 + 1}:{self.submission_counts[participant]:02} AM"
 
     def download(self, contents: dict[Participant, Content]) -> dict[str, str]:
         """Files that no earlier download had are a new submission."""
