@@ -158,9 +158,7 @@ async fn delete(session: Session<'_>, Delete { which, user, confirmation }: &Del
     let key = &which.key();
     let users = stored::users(session, key).await?;
     if let Some(user) = user.as_ref().filter(|user| !users.is_empty() && !users.contains(user)) {
-        return Ok(refused(format!(
-            "this grading has no user {user:?}; `gradings show --json` lists each stored_user_id"
-        )));
+        return Ok(refused(format!("this grading has no user {user:?}; use the ID that the results show")));
     }
     if !confirmation.is_given() {
         let text = match user {
