@@ -192,8 +192,8 @@ labels! {
     RemoveStudentQuestion "Remove {} from this grading?" "要从此评分中移除 {} 吗？"
     RemoveStudentEffect
         "This deletes the student's row from the grading and excludes the submissions that were made for it, so they \
-         no longer count in the results. Other problems and courses aren't affected."
-        "这会从评分中删除该学生，并排除评分时为其创建的提交，使其不再计入成绩。其他题目和课程不受影响。"
+         no longer count in the results. They stay excluded if you grade the same files again, until you include them."
+        "这会从评分中删除该学生，并排除评分时为其创建的提交，使其不再计入成绩。即使用相同的文件重新评分，这些提交仍被排除，直到您将其重新计入。"
     StudentRemoved "{} was removed." "已移除 {}。"
     HandInsPending
         "1 hand-in is waiting for its verdict. This report will update by itself.|{} hand-ins are waiting for their \
