@@ -82,12 +82,16 @@ class Teacher:
                     expected.rows[user] = {"grade": None, "needs_teacher": False}
                 case question:
                     expected.rows[user], expected.questions[user] = {"grade": None}, question
-        mains, drafts = self.record_submissions(step, began_at, {user: files[user] for user in admitted})
+        held = {user for user, question in expected.questions.items() if question == "same_students"}
+        # A replaced hand-in with a new draft is only recognized after the draft has been judged.
+        with_drafts = {user for user in expected.rows if len(students[user].content) > 1}
+        judged = {user: one for user, one in files.items() if user in admitted or user in with_drafts - held}
+        mains, drafts = self.record_submissions(step, began_at, judged)
+        mains = [one for one in mains if one.user in admitted]
         if is_stored:
             if missing := admitted.keys() - {one.user for one in mains}:
                 raise ServiceError("a grading didn't submit a hand-in", *missing)
-            held = list(expected.questions.values()).count("same_students")
-            model.store_grading({one: admitted[one.user] for one in mains}, drafts, self.tenant.now(), held)
+            model.store_grading({one: admitted[one.user] for one in mains}, drafts, self.tenant.now(), len(held))
             if step.confirms:
                 model.confirm(*where, list(admitted))
         model.settle()
