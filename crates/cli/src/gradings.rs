@@ -210,8 +210,8 @@ async fn show(session: Session<'_>, arguments: &Show) -> Outcome<CommandOutput> 
     if arguments.rejudge {
         let next_line_at = Cell::new(Instant::now());
         let observer = &|progress: Progress<'_>| print(progress, &next_line_at);
-        stored::rejudge(session, key, observer).await?;
-        stored::await_verdicts(session, key, observer).await?;
+        let rejudged = stored::rejudge(session, key, observer).await?;
+        stored::await_verdicts(session, key, &rejudged, observer).await?;
     }
     let grading = stored::read(session, key, &options).await?;
     match user {

@@ -82,7 +82,8 @@ pub async fn grade(
         verifier.begin(&version).await?;
     }
     if options.rejudges {
-        rejudging::start(session, &run.key, observer).await?;
+        let rejudged = rejudging::start(session, &run.key, observer).await?;
+        rejudging::wait(session, &rejudged, observer).await?;
     }
     let mut snapshot = Snapshot::take(run, &download, found, verifier).await?;
     admission.refresh(run).await?;

@@ -48,7 +48,13 @@ pub(super) async fn page(context: &PageContext, id: &str, case: &str) -> Result<
 
 /// The case's title. It's a link if the problem was uploaded and the reader may see its data.
 pub(super) fn link(context: &PageContext, version: Option<Uuid>, number: usize, name: Option<&str>) -> Markup {
-    let text = html! { (verbatim(&case_title(number, name))) };
+    let title = case_title(number, name);
+    // A page can list thousands of cases, and a number needs no markup.
+    let text = if title == number.to_string() {
+        html! { (title) }
+    } else {
+        verbatim(&title)
+    };
     match version.filter(|_| context.may_operate()) {
         Some(version) => html! { a href=(context.to(&format!("problems/{version}/cases/{number}"))) { (text) } },
         None => text,

@@ -86,19 +86,18 @@ impl Class {
         Ok(Some(class))
     }
 
-    /// By user: a submission whose verdict the hand-in is waiting for.
-    pub async fn pending(&self, session: Session<'_>) -> Outcome<BTreeMap<&str, Uuid>> {
+    /// The number of hand-ins that are waiting for a verdict.
+    pub async fn pending(&self, session: Session<'_>) -> Outcome<usize> {
         let ids = self.submissions();
         let pending = BTreeSet::from_iter(again(async || standings::pending(session.pool, &ids).await).await?);
-        let of_hand_in = |(user, counted): (&str, Uuid)| {
-            let mut tries = self.other_tries.get(user).into_iter().flatten().copied().chain([counted]);
-            tries.find(|id| pending.contains(id))
+        let is_waiting = |one: &&HandIn| {
+            let others = one.user.as_ref().and_then(|user| self.other_tries.get(user)).into_iter().flatten();
+            one.submission_id.iter().chain(others).any(|id| pending.contains(id))
         };
-        let counted = self.hand_ins.iter().filter_map(|one| one.user.as_deref().zip(one.submission_id));
-        Ok(counted.filter_map(|one| Some((one.0, of_hand_in(one)?))).collect())
+        Ok(self.hand_ins.iter().filter(is_waiting).count())
     }
 
-    fn submissions(&self) -> Vec<Uuid> {
+    pub fn submissions(&self) -> Vec<Uuid> {
         self.sources.keys().chain(self.other_tries.values().flatten()).copied().collect()
     }
 

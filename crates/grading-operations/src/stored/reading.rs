@@ -117,7 +117,7 @@ pub async fn read(session: Session<'_>, key: &GradingKey, options: &ReadOptions)
     let gradebook = options.filling.as_ref().map(open).transpose()?;
 
     // Counting first ensures that a report without pending hand-ins has all of their verdicts.
-    let pending = class.pending(session).await?.len();
+    let pending = class.pending(session).await?;
     let Verdicts { mut graded, released, texts: verdicts } = class.read_verdicts(session, key, options).await?;
     if version.is_none() {
         // A deleted problem has no evidence left, so the last decision stands.

@@ -1,22 +1,24 @@
 //! Rejudges a stored grading after its problem has been corrected.
 
-use judge_relay_operations::common::retry::{again, until};
+use judge_relay_operations::common::retry::again;
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_store::StoreResult;
 use judge_relay_store::audit::{self, Action, DONE};
 use judge_relay_store::reports::scales;
 use serde_json::json;
+use uuid::Uuid;
 
 use super::class::Class;
 use super::{GRADING, GradingKey, review};
 use crate::inputs::refusal;
-use crate::options::{Observer, Progress};
+use crate::options::Observer;
 use crate::rejudging;
 
 const NO_SCOPE: &str = "this grading has no course or contest, so a rejudge would change other courses' verdicts too";
 
-/// Like a grading, it gives the course the problem's current points. Returns once each rejudge has begun.
-pub async fn rejudge(session: Session<'_>, key: &GradingKey, observer: Observer<'_>) -> Outcome<()> {
+/// Like a grading, it gives the course the problem's current points. Returns the submissions once each rejudge
+/// has begun.
+pub async fn rejudge(session: Session<'_>, key: &GradingKey, observer: Observer<'_>) -> Outcome<Vec<Uuid>> {
     Class::read(session, key).await?.ok_or(OperationError::NotFound(GRADING))?;
     if key.course_id.is_none() && key.contest_id.is_none() {
         return Err(refusal(NO_SCOPE));
@@ -35,15 +37,14 @@ async fn record(Session { pool, tenant, by, .. }: Session<'_>, key: &GradingKey)
         .await
 }
 
-/// Returns once no hand-in is waiting for a verdict, and the results have followed.
-pub async fn await_verdicts(session: Session<'_>, key: &GradingKey, observer: Observer<'_>) -> Outcome<()> {
+/// Returns once the `rejudged` submissions and all hand-ins have their verdicts, and the results have followed.
+pub async fn await_verdicts(
+    session: Session<'_>,
+    key: &GradingKey,
+    rejudged: &[Uuid],
+    observer: Observer<'_>,
+) -> Outcome<()> {
     let class = Class::read(session, key).await?.ok_or(OperationError::NotFound(GRADING))?;
-    let poll = async || Ok(class.pending(session).await?.is_empty().then_some(()));
-    let explain = async || {
-        if let Ok(pending) = class.pending(session).await {
-            pending.into_values().take(1).for_each(|id| observer(Progress::Waiting(id)));
-        }
-    };
-    until(poll, explain).await?;
+    rejudging::wait(session, &[&class.submissions(), rejudged].concat(), observer).await?;
     review::run(session, key).await
 }
