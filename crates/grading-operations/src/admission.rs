@@ -52,9 +52,12 @@ impl Admission {
         let mut admission = Admission { stored: students::read(run.session, &run.key).await?, ..Admission::default() };
         let mut renamed = BTreeMap::new();
         for (name, files) in &files {
+            // The files that a pattern doesn't select count too, so that another pattern doesn't make another hand-in.
+            let all = files.iter().chain(found.hand_ins.get(name).into_iter().flatten());
+            let all = BTreeSet::from_iter(all.map(|file| zips::on_disk(file)));
             let path = download.relative(&files[0]);
             let number = moodle.and_then(|platform| platform.recognise(&path)?.number());
-            let digest = run.time.spend(|| digests::of_files(files)).await?;
+            let digest = run.time.spend(|| digests::of_files(&all)).await?;
             let user = admission.user_of(name, number, answers);
             if user != *name {
                 renamed.insert(name.clone(), user.clone());
@@ -116,7 +119,10 @@ impl Admission {
     pub fn revise(&mut self, judged: &mut Judged, answers: Answers) {
         for one in &judged.graded {
             let user = &one.program.user;
-            if let Some(stored) = self.stored.get_mut(user).filter(|stored| !stored.submissions.contains(&one.id))
+            let digest = self.arrivals.get(user).map(|arrival| arrival.digest);
+            if let Some(stored) = self.stored.get_mut(user)
+                && stored.digest != digest
+                && !stored.submissions.contains(&one.id)
                 && let Err(held) = stored.memory.history.admit(one.id, stored.stands, answers.replaces_hand_ins)
             {
                 self.held.insert(user.clone(), (one.program.file.clone(), held));

@@ -1,8 +1,9 @@
 //! The digests by which a stored grading recognizes files that it has seen before.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};
-use std::path::PathBuf;
+use std::path::Path;
 
 use judge_relay_grading::grades::hand_in::HandIn;
 use sha2::{Digest, Sha256};
@@ -10,7 +11,7 @@ use uuid::Uuid;
 
 /// Only the contents count, because a platform's paths depend on how the download was requested. A file that can't be
 /// read is left out here, and reported when it's submitted.
-pub(super) fn of_files(files: &[PathBuf]) -> Uuid {
+pub(super) fn of_files(files: &BTreeSet<&Path>) -> Uuid {
     of_set(files.iter().filter_map(|file| of_file(File::open(file).ok()?).ok()).collect())
 }
 

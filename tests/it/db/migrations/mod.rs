@@ -52,7 +52,6 @@ pub async fn migrated_until(version: &str) -> TestDatabase {
 /// Puts back what only releases before 0.6.0 used, for a test that repeats or undoes one of their migrations.
 pub async fn restore_leftovers(client: &Client) {
     for down in [
-        include_str!("../../../../migrations/2027-01-09-090000_grading_memory/down.sql"),
         include_str!("../../../../migrations/2026-12-31-164542_submission_tag/down.sql"),
         include_str!("../../../../migrations/2026-12-31-164541_replica_columns/down.sql"),
         include_str!("../../../../migrations/2026-12-30-200400_controller_columns/down.sql"),
@@ -68,6 +67,7 @@ pub async fn restore_leftovers(client: &Client) {
 /// Takes away what the results need, so that a test can undo an earlier migration of their tables.
 pub async fn undo_result_rules(client: &Client) {
     for down in [
+        include_str!("../../../../migrations/2027-01-09-090000_grading_memory/down.sql"),
         include_str!("../../../../migrations/2027-01-08-212003_result_rules/down.sql"),
         include_str!("../../../../migrations/2027-01-08-212002_result_rows/down.sql"),
         include_str!("../../../../migrations/2027-01-08-212001_result_columns/down.sql"),

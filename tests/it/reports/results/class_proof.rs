@@ -70,7 +70,7 @@ async fn a_confirmation_lasts_for_its_version_and_course(site: &TestApp<Processe
     let other_course = format!("{}/gradings?course_id=other", class.id);
     assert_eq!(last_event(site, &other_course, &[("hand_ins", &download)]).await["report"]["unproven"], true);
 
-    site.print(&["gradings", "delete", &class.id, "--course", &class.id]);
+    site.print(&["gradings", "delete", &class.id, "--course", &class.id, "--confirm"]);
     assert_eq!(class.grade(&download, "").await["unproven"], true);
     class.grade(&download, "write_zeros=true").await;
     class.upload(&[WRONG_CASE[0], ("hidden.out", "8"), MODEL[0]]).await;
@@ -93,7 +93,7 @@ async fn a_download_without_points_is_confirmed_only_once(site: &TestApp<Process
 
     // The zeros stand even after the only hand-in with points has been replaced.
     class.grade(&download("a.py", &[TWICE, ZERO, ZERO]), "").await;
-    class.grade(&download("a.py", &[ZERO]), "").await;
+    class.grade(&download("a.py", &[ZERO]), "replace_hand_ins=true").await;
     assert_eq!(stored_grades(site, &class).await, json!([0.0, 0.0, 0.0]));
 }
 
@@ -168,7 +168,7 @@ async fn the_whole_course_proves_the_problem(site: &TestApp<Processes>) {
     assert_eq!(class.grade(&download("a.py", &[ZERO; 2]), "").await["unproven"], true);
     class.grade(&download("a.py", &[TWICE]), "").await;
     assert_eq!(marks(site, &class).await, json!([false, false]));
-    assert_eq!(column(&class.grade(&download("a.py", &[ZERO]), "").await, "grade"), json!([0.0]));
+    assert_eq!(column(&class.grade(&download("a.py", &[ZERO]), "replace_hand_ins=true").await, "grade"), json!([0.0]));
 }
 
 async fn only_a_verdict_of_the_correction_ends_the_mark(site: &TestApp<Processes>) {

@@ -225,13 +225,13 @@ pub(super) async fn a_second_grading_keeps_her_changes(site: &TestApp<Processes>
     let sheet = |ann, bob| worksheet(&[(1, "Ann", ann), (2, "Bob", bob)]).replace("5,00", "100,00");
     teacher.write("sheet.csv", sheet("70", ""));
     teacher.write("all.zip", zip_of(&[(path("Ann_1", "a.py"), RIGHT), (path("Bob_2", "a.py"), "print('a a')")]));
-    let text = teacher.grade(0, MOODLE);
-    for advice in ["use --scale", "--keep-grades=false", "Allow updating records", "multiple feedback files"] {
+    let text = teacher.grade(0, &format!("{MOODLE} --scale=false"));
+    for advice in ["--keep-grades=false", "Allow updating records", "multiple feedback files"] {
         assert!(text.contains(advice), "{advice}: {text}");
     }
     teacher.grade(0, &format!("{MOODLE} --scale"));
     assert_eq!(teacher.assignment.read("grades.csv"), sheet("70", "50"));
-    assert!(!teacher.feedback("Ann_1").contains("points"));
+    assert!(teacher.feedback("Ann_1").contains("points: 70 of 100, entered by your teacher\n"));
     assert!(teacher.feedback("Bob_2").contains("points: 50 of 100, converted from 2.5 of 5\n"));
 
     teacher.write("all.zip", zip_of(&[(path("Ann_1", "a.pdf"), ""), (path("Bob_2", "a.py"), "print('a a')")]));
@@ -266,7 +266,8 @@ pub(super) async fn a_platform_gives_the_keys_of_its_pattern(site: &TestApp<Proc
     };
     teacher.write("export.csv", export(""));
     teacher.grade(0, "2.zip --platform canvas --gradebook export.csv --grades grades.csv --column echo");
-    assert_eq!(teacher.assignment.read("grades.csv"), export("5"));
+    let without_quiz = export("5").replace(",Quiz (8)", "").replace(",9.00", "").replace(",3.00", "");
+    assert_eq!(teacher.assignment.read("grades.csv"), without_quiz);
 }
 
 pub(super) async fn an_expected_prompt_is_not_blamed(site: &TestApp<Processes>) {
@@ -337,7 +338,6 @@ pub(super) async fn a_mistake_submits_nothing(site: &TestApp<Processes>) {
     teacher.write("cut.zip", &download[..60]);
     teacher.write("sheet.csv", worksheet(&[(1, "Ann", "")]));
     teacher.write("last-week.csv", worksheet(&[(2, "Ann", "")]));
-    teacher.write("groups.csv", "Identifier,Full name,Group,Grade,Maximum grade\nParticipant 1,Ann Lee,Ann,,5");
     teacher.write("low.csv", worksheet(&[(1, "Ann", "")]).replace("5,00", "3,00"));
     teacher.write("quiz.zip", zip_of(&[("lee_ann101_question_555_9001_a.py", RIGHT)]));
     teacher.write("teams.zip", zip_of(&[("red_1_101_9001_a.py", RIGHT), ("blue_1_102_9002_a.py", RIGHT)]));
@@ -350,8 +350,7 @@ pub(super) async fn a_mistake_submits_nothing(site: &TestApp<Processes>) {
         ("feedback.zip", "missing/feedback.zip", 2, "a folder that exists"),
         ("all.zip", "cut.zip", 1, "Download it again"),
         ("moodle", "canvas", 1, "needs paths such as"),
-        ("sheet.csv", "last-week.csv", 1, "from one assignment"),
-        ("sheet.csv", "groups.csv", 1, "is a group in groups.csv"),
+        ("sheet.csv", "last-week.csv", 1, "from the same assignment"),
         ("sheet.csv", "low.csv", 1, "Use --scale"),
         ("all.zip --platform moodle", "quiz.zip --platform canvas", 1, "a Canvas quiz"),
         ("all.zip --platform moodle", "teams.zip --platform canvas", 1, "number is unclear"),

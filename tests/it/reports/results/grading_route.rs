@@ -144,7 +144,8 @@ async fn the_export_follows_the_latest_grading() {
     let folder = tempfile::tempdir().unwrap();
     for (number, version) in ["draft", "final", "draft"].into_iter().enumerate() {
         let source = format!("# {version}\n{ACCEPTED}");
-        last_event(&site, ROUTE, &[("hand_ins", &zip_of(&[("ann_101_9001_a.py", &source)]))]).await;
+        let route = format!("{ROUTE}&replace_hand_ins=true");
+        last_event(&site, &route, &[("hand_ins", &zip_of(&[("ann_101_9001_a.py", &source)]))]).await;
         let zip = folder.path().join(number.to_string());
         site.print(&["sources", zip.to_str().unwrap(), "--course", "c"]);
         assert_eq!(unpack(&fs::read(zip).unwrap()).unwrap()["p/101/main.py"], source);

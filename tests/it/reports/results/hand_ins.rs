@@ -355,7 +355,7 @@ pub(super) async fn submissions_without_a_file_are_named(site: &TestApp<Processe
     let from_site = site.database.row(&format!("select {from_site}")).await;
 
     let unexplained = &assignment.report(&[])["unexplained_submissions"];
-    assert_eq!(column(unexplained, "user_id"), json!(["bob", "dee"]));
+    assert_eq!(column(unexplained, "user_id"), json!(["dee"]), "Bob's hand-in is still part of the grading");
     let text = assignment.grade_with_exit_code(0, &["--feedback", "feedback"]);
     assert!(text.contains(&from_site), "{text}");
     assert!(assignment.read("feedback/cy.py.feedback.txt").contains("solved: no"));

@@ -236,6 +236,7 @@ fn cell_of(all: &[&Known], filter: &ResultFilter) -> Value {
         "attempts": before.iter().filter(|one| one.kind.is_some_and(|kind| kind != "CompileError")).count(),
         "unjudged": all.iter().any(|one| one.is_open),
         "withheld": false,
+        "teacher_grade": null,
         "outdated": false,
         "last_submission_id": all.last().unwrap().id,
     })
