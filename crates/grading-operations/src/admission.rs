@@ -10,6 +10,7 @@ use judge_relay_grading::grades::hand_in::HandIn;
 use judge_relay_grading::grades::history::Held;
 use judge_relay_grading::grades::memory::{Change, Memory};
 use judge_relay_grading::hand_ins::files::Found;
+use judge_relay_grading::projects::doubts::Doubt;
 use judge_relay_operations::Outcome;
 use uuid::Uuid;
 
@@ -25,6 +26,8 @@ pub(super) struct Admission {
     stored: BTreeMap<String, StoredStudent>,
     arrivals: BTreeMap<String, Arrival>,
     pub held: BTreeMap<String, (PathBuf, Held)>,
+    /// The users whose doubt about an unread file the teacher has dismissed.
+    dismissed: BTreeSet<String>,
 }
 
 /// A student's hand-in in the download.
@@ -131,10 +134,10 @@ impl Admission {
         let is_held = |user: &String| self.held.contains_key(user);
         judged.graded.retain(|one| !is_held(&one.program.user));
         judged.skipped.retain(|(file, _)| !judged.owners.get(zips::on_disk(file)).is_some_and(is_held));
-        judged.doubts.retain(|doubt| {
-            let is_answered = doubt.is_about_unread_file && self.ignores_unread_files(&doubt.user, answers);
-            !is_answered && !is_held(&doubt.user)
-        });
+        judged.doubts.retain(|doubt| !is_held(&doubt.user));
+        let is_dismissed =
+            |doubt: &mut Doubt| doubt.is_about_unread_file && self.ignores_unread_files(&doubt.user, answers);
+        self.dismissed = judged.doubts.extract_if(.., is_dismissed).map(|doubt| doubt.user).collect();
     }
 
     fn ignores_unread_files(&self, user: &str, answers: Answers) -> bool {
@@ -143,7 +146,7 @@ impl Admission {
     }
 
     /// Adds the hand-in's digest, and what's to be remembered once it has taken the stored one's place.
-    pub fn complete(&self, hand_in: &mut HandIn, answers: Answers) {
+    pub fn complete(&self, hand_in: &mut HandIn) {
         let Some((user, arrival)) = hand_in.user.as_ref().and_then(|user| self.arrivals.get_key_value(user)) else {
             return;
         };
@@ -153,7 +156,7 @@ impl Admission {
             Some(stored) => memory_after(stored, arrival, hand_in.submission_id),
             None => Memory::default(),
         };
-        hand_in.memory.ignores_unread_files |= answers.ignores_unread_files && hand_in.held.is_none();
+        hand_in.memory.ignores_unread_files |= self.dismissed.contains(user);
     }
 
     /// Whether the name is stored for another student than this user.

@@ -134,7 +134,7 @@ impl Report {
         let held = &admission.held;
         let mut hand_ins =
             hand_in::Run { download: &download, layout, owners, graded, skipped, doubts, held }.hand_ins();
-        hand_ins.iter_mut().for_each(|hand_in| admission.complete(hand_in, run.options.answers));
+        hand_ins.iter_mut().for_each(|hand_in| admission.complete(hand_in));
         if let Some((gradebook, file)) = gradebook.as_mut().zip(run.options.gradebook.as_ref()) {
             gradebook.assignment.inputs = digests::of_inputs(Source::Download, &file.content, &hand_ins);
         }

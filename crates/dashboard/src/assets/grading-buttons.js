@@ -155,6 +155,9 @@ function nextRequest(form, button, shown, labels) {
   switch (button.name) {
     case "answer": {
       const answer = Object.fromEntries(new URLSearchParams(button.value));
+      // A hand-in that's still held isn't stored, so the service can't remember whose it is yet.
+      const sameStudents = shown.answer?.same_students;
+      if (sameStudents && "replace_hand_ins" in answer) answer.same_students = sameStudents;
       return { ...resent(shown, answer), answer };
     }
     case "fill":

@@ -65,9 +65,12 @@ impl Folder {
             let is_alone = outer.folders.len() == 1 && outer.hand_ins() == 1;
             let is_outer = if path.as_os_str().is_empty() {
                 is_alone || inner.outnumbers_rest_of(outer)
-            } else {
+            } else if is_alone {
                 // A folder within an outer one is another only if it may have a class somewhere below.
-                is_alone && !outer.is_project() && inner.may_lead_to_students()
+                !outer.is_project() && inner.may_lead_to_students()
+            } else {
+                // A student often has an old and a new folder.
+                inner.containers() > 2 && inner.outnumbers_rest_of(outer)
             };
             if !is_outer {
                 break;
@@ -154,7 +157,7 @@ impl Folder {
         }
         // If an exercise has parts, other students have subfolders too.
         let nested = top.folders_with_programs().filter(|(_, folder)| folder.containers() > 1).count();
-        has_more_containers && self.has_only_containers() && nested == 1
+        has_more_containers && !self.is_project() && nested == 1
     }
 }
 
@@ -224,6 +227,8 @@ mod tests {
             ("week2/ann.py week2/bob.py week2/cem.py starter.zip", "week2", "ann, bob, cem", "starter, week2"),
             ("week2/ann/a.py week2/bob/a.py docs/task.pdf", "week2", "ann, bob", "docs, week2"),
             ("week2/ann/main.py week2/bob/main.py solution/main.py", "week2", "ann, bob", "solution, week2"),
+            ("week2/ann/a.py week2/bob/a.py week2/cem.py model/a.py", "week2", "ann, bob, cem", "model, week2"),
+            ("cs1/in/ann/a.py cs1/in/bob/a.py cs1/in/cem/a.py cs1/model/a.py", "cs1/in", "ann, bob, cem", "in, model"),
             ("week2/ann.py week2/bob.py feedback/", "week2", "ann, bob", "feedback, week2"),
         ] {
             let zip = zip_of(paths);

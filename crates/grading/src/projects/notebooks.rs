@@ -1,6 +1,8 @@
 //! Tells a script's own notebook from another one. The names don't, because the script may be the starter code, or an
 //! older export.
 
+use std::collections::BTreeSet;
+
 use judge_relay_judging::tokenizer::{self, Token};
 use serde::Deserialize;
 
@@ -22,17 +24,26 @@ enum Source {
     Lines(Vec<String>),
 }
 
-/// Whether the notebook has no code, or the same code as one of these scripts.
-pub(super) fn adds_nothing<'a>(notebook: &str, mut scripts: impl Iterator<Item = &'a String>) -> bool {
-    let Ok(Notebook { cells }) = serde_json::from_str(notebook) else { return false };
-    let code_of = |cell: Cell| match cell.source {
-        Source::Whole(text) => lines_of_code(&text),
-        Source::Lines(lines) => lines_of_code(&lines.concat()),
-    };
-    let mut code = Vec::from_iter(cells.into_iter().filter(|cell| cell.cell_type == "code").flat_map(code_of));
-    // These are commands for Jupyter. A script that still has them fails because of its export.
-    code.retain(|line| !line.starts_with(['%', '!']));
-    code.is_empty() || scripts.any(|script| lines_of_code(script) == code)
+/// The lines of code of each judged file.
+pub(super) struct Scripts(BTreeSet<Vec<String>>);
+
+impl Scripts {
+    pub fn of<'a>(texts: impl IntoIterator<Item = &'a String>) -> Scripts {
+        Scripts(texts.into_iter().map(|text| lines_of_code(text)).collect())
+    }
+
+    /// Whether the notebook has no code, or the same code as one of the scripts.
+    pub fn cover(&self, notebook: &str) -> bool {
+        let Ok(Notebook { cells }) = serde_json::from_str(notebook) else { return false };
+        let code_of = |cell: Cell| match cell.source {
+            Source::Whole(text) => lines_of_code(&text),
+            Source::Lines(lines) => lines_of_code(&lines.concat()),
+        };
+        let mut code = Vec::from_iter(cells.into_iter().filter(|cell| cell.cell_type == "code").flat_map(code_of));
+        // These are commands for Jupyter. A script that still has them fails because of its export.
+        code.retain(|line| !line.starts_with(['%', '!']));
+        code.is_empty() || self.0.contains(&code)
+    }
 }
 
 /// An export turns the notebook's prose into comments, or into strings that stand alone.
@@ -65,13 +76,13 @@ mod tests {
             ("n = input()\nif n:\nprint(n + '#')", false),
             ("%matplotlib inline\nn = input()\nif n:\n    print(n + '#')", false),
         ] {
-            assert_eq!(adds_nothing(&notebook.to_string(), [script.to_owned()].iter()), is_export, "{script}");
+            assert_eq!(Scripts::of(&[script.to_owned()]).cover(&notebook.to_string()), is_export, "{script}");
         }
     }
 
     #[test]
     fn only_a_readable_notebook_is_known_to_have_no_code() {
-        assert!(adds_nothing(r#"{"cells": [{"cell_type": "markdown", "source": "print(1)"}]}"#, [].iter()));
-        assert!(!adds_nothing(r#"{"cells": [{"cell_type": "code", "sou"#, [].iter()));
+        assert!(Scripts::of([]).cover(r#"{"cells": [{"cell_type": "markdown", "source": "print(1)"}]}"#));
+        assert!(!Scripts::of([]).cover(r#"{"cells": [{"cell_type": "code", "sou"#));
     }
 }

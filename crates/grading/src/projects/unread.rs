@@ -8,6 +8,7 @@ use super::doubts::{Doubt, list};
 use super::graded::Graded;
 use super::inventory::name_of;
 use super::notebooks;
+use super::search::language_of_part;
 use super::tries::{Project, Start};
 use crate::download::Download;
 use crate::download::file_types::{Extensions, is_archive, may_hide_program};
@@ -59,12 +60,18 @@ fn of_unopened(
     }
     let mut reader = Reader::new(download.encoding);
     let texts = BTreeSet::from_iter(judged.iter().filter_map(|file| reader.read(file).ok()));
-    let may_be_source =
-        |file: &Path| extensions.language_of(file).is_some() || file.extension() == best.program.file.extension();
+    let scripts = notebooks::Scripts::of(&texts);
+    let may_be_needed = |file: &Path| {
+        let name = file.file_name().unwrap_or_default().to_string_lossy();
+        extensions.language_of(file).is_some()
+            || language_of_part(&name).is_some()
+            || file.extension() == best.program.file.extension()
+            || texts.iter().any(|text| text.contains(&*name))
+    };
     let mut is_harmless = |file: &Path| match file {
         _ if is_archive(file) => false,
-        _ if may_hide_program(file) => reader.read(file).is_ok_and(|text| notebooks::adds_nothing(&text, texts.iter())),
-        _ => !may_be_source(file) || reader.read(file).is_ok_and(|text| texts.contains(&text)),
+        _ if may_hide_program(file) => reader.read(file).is_ok_and(|text| scripts.cover(&text)),
+        _ => !may_be_needed(file) || reader.read(file).is_ok_and(|text| texts.contains(&text)),
     };
     unopened.retain(|file| {
         if zips::is_zip(file) && zips::split(file).is_none() {

@@ -83,7 +83,10 @@ impl Observed<'_> {
         if self.is_interactive || outputs.is_empty() {
             return true;
         }
-        // Only a whole prompt that all these cases share is compared, so a program can't spell out a secret case.
+        // The hint's absence confirms a whole prompt, so a program mustn't single out a case by crashing in the others.
+        if matches!(outputs[..], [(only, _)] if only.case > 1) {
+            return false;
+        }
         let is_demanded = first_prompt(outputs[0].1).is_some_and(|prompt| {
             outputs
                 .iter()

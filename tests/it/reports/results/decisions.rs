@@ -151,6 +151,20 @@ async fn an_unread_file_is_ignored_until_the_files_change() {
 }
 
 #[actix::test]
+async fn a_zip_with_a_missing_part_is_no_mere_copy() {
+    let teacher = Teacher::new().await;
+    let program = "open('words.txt') # // verdict: wa";
+    for (member, question) in [("words.txt", json!("ignore_unread_files")), ("report.pdf", Value::Null)] {
+        let inner = zip_of(&[("a.py", program), (member, "")]);
+        let download =
+            zip_of(&[("ann/a.py", program.as_bytes()), ("ann/all.zip", &inner), ("bob.py", ACCEPTED.as_bytes())]);
+        let event = last_event(&teacher.0, "p/gradings?course_id=c", &[("hand_ins", &download)]).await;
+        assert_eq!(event["report"]["questions"][0]["parameter"], question, "{event}");
+        assert_eq!(event["report"]["complete"], question.is_null(), "{event}");
+    }
+}
+
+#[actix::test]
 async fn each_member_of_a_group_has_a_cell_of_their_own() {
     let teacher = Teacher::new().await;
     let sheet = |ann: &str, bob: &str| {

@@ -360,7 +360,7 @@ pub(super) async fn submissions_without_a_file_are_named(site: &TestApp<Processe
     assert!(text.contains(&from_site), "{text}");
     assert!(assignment.read("feedback/cy.py.feedback.txt").contains("solved: no"));
     assert_eq!(column(&assignment.report(&[])["results"]["items"], "solved"), json!([1, 1, 0, 0]));
-    assert!(site.command(&["exclude", unexplained[0]["id"].as_str().unwrap()]).output().unwrap().status.success());
+    site.print(&["exclude", "--course", course, "--user", "bob", "--reason", "late"]);
 
     assignment.write("bob.py", RIGHT);
     let text = assignment.grade_with_exit_code(0, &[]);
