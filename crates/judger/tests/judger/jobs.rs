@@ -80,7 +80,7 @@ fn a_failing_checker_costs_no_points(rig: &Rig) {
     let codes = scored(job("plaintext", "3", &["1", "0", "0", "3", "0"].map(|code| (code, ""))));
     let result = rig.expect(&with(codes, "/check", json!({"checker": checker})), &["SystemRuntimeError"; 5].join(" "));
     assert_eq!(result.get("score"), None);
-    assert!(result["cases"][0]["extraMessage"].as_str().unwrap().contains("secret/4"), "{result}");
+    assert!(result["cases"][0]["extraMessage"].as_str().unwrap().starts_with("in case 4,"), "{result}");
 }
 
 fn plain_text_loses_its_byte_order_mark(rig: &Rig) {
