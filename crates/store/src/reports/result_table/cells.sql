@@ -14,8 +14,10 @@ select
     case when true = any(are_chosen) then (
         select memory -> 'cell' ->> 'by_hand'
         from hand_ins
-        where submission_id = ids[case when best is null then array_position(are_chosen, true) when are_chosen[best] then best end]
-        order by graded_at desc
+        where submission_id = any(
+            case when best is null then ids else array(select ids[earner] from unnest(places || best) earner) end
+        )
+        order by array_position(ids, submission_id) desc
         limit 1
     ) end as teacher_grade
 from (select *, coalesce(places[cardinality(places)], first_accepted) as best from ({results}) result) cell
