@@ -261,3 +261,22 @@ async fn the_upgrade_gives_a_course_the_points_of_its_first_score() {
     let view = "select score, max_score from best_scores_now where scope_id = 'cs1'";
     assert_eq!(task.database.row(view).await, "6.5 10");
 }
+
+#[tokio::test]
+async fn a_teachers_grade_is_marked_while_its_hand_in_earns_a_part() {
+    let mut task = Task::new("1=3,2=7", MaxSubtask).await;
+    task.earn(&[2.0, 0.0]).await;
+    let graded = r#"
+        insert into chosen_submissions
+        select tenant, course_id, '', problem_id, user_id, id, created_at, created_at, generation from submissions;
+        insert into hand_ins (tenant, course_id, contest_id, problem_id, user_id, submission_id, graded_at, memory)
+        select tenant, course_id, '', problem_id, user_id, id, created_at, '{"cell": {"by_hand": "9"}}'
+        from submissions"#;
+    task.database.execute(graded).await;
+    let filter = ResultFilter { course_id: Some("cs1".to_owned()), ..ResultFilter::default() };
+    for (scores, expected) in [([0.0, 7.0], Some("9")), ([3.0, 0.0], None)] {
+        task.earn(&scores).await;
+        let table = results::whole(session(&task.database), &filter).await.unwrap();
+        assert_eq!(table.items[0].cells["p"].teacher_grade.as_deref(), expected, "{scores:?}");
+    }
+}
