@@ -33,7 +33,7 @@ services:
       BASE_URL: http://relay.internal:8080
       JUDGE_RELAY_CALLBACK_KEYS: k1:${CALLBACK_KEY:?set it in .env}
       JUDGE_RELAY_ADMIN_TOKEN: ${JUDGE_RELAY_ADMIN_TOKEN:?set it in .env}
-    # Plain HTTP, with /metrics open to all: put a proxy in front before you publish it further.
+    # Plain HTTP: put a proxy in front before you publish it further.
     ports: ["127.0.0.1:8080:8080"]
     networks:
       default: { aliases: [relay.internal] }

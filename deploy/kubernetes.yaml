@@ -56,7 +56,7 @@ spec:
         app.kubernetes.io/instance: "judge-relay"
         app.kubernetes.io/part-of: judge-relay
       annotations:
-        prometheus.io/port: "8080"
+        prometheus.io/port: "8081"
         prometheus.io/scrape: "true"
     spec:
       automountServiceAccountToken: false

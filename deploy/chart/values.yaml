@@ -133,9 +133,9 @@ prometheusRule:
 # The sandboxes get their policy even if this is off: only the judger can reach them, and they can't reach anything.
 networkPolicy:
   enabled: false
-  # Peers that can connect to the service, such as your backend, the ingress controller and heng-controller.
+  # Peers that can connect to the service's main port, such as your backend, the ingress controller and heng-controller.
   clients: []
-  # Peers that can connect to both the service and the judger, such as Prometheus.
+  # Peers that can connect to the service and the judger and read their metrics without a token, such as Prometheus.
   monitoring: []
 
 # Runs `judge-relay judger` with go-judge sandboxes as the judge, instead of heng-controller.

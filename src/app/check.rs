@@ -79,7 +79,7 @@ pub async fn run(config: Config, findings: &mut Findings) -> anyhow::Result<()> 
     let config = Arc::new(config);
     let listen = config.listen.to_socket_addrs().context("JUDGE_RELAY_LISTEN must be host:port, such as 0.0.0.0:8080");
     let probes = config.probe_listen.as_ref().map(ToSocketAddrs::to_socket_addrs).transpose();
-    let probes = probes.context("JUDGE_RELAY_PROBE_LISTEN must be host:port, such as 0.0.0.0:8081");
+    let probes = probes.context("JUDGE_RELAY_PROBE_LISTEN must be host:port, such as 127.0.0.1:8081");
     findings.add("variables", listen.and(probes).map(|_| "all are valid".to_owned()));
     if let Some(directory) = &config.archive_directory {
         let advice = "this user cannot write to JUDGE_RELAY_ARCHIVE_DIRECTORY. Create the directory and make the service's user \

@@ -1,7 +1,9 @@
-//! A second HTTP server, with a port and a thread of its own, for `/healthz` and `/readyz`.
+//! A second HTTP server, with a port and a thread of its own, for `/healthz`, `/readyz` and `/metrics`.
 //!
 //! If the processor is the limit, a new connection to the main server waits behind thousands of others, in the kernel
 //! and in its worker. A probe would time out there, and Kubernetes would move the load to the remaining replicas.
+//!
+//! The metrics need no token here, because a stored token can't be checked while PostgreSQL is down.
 
 use std::sync::Arc;
 

@@ -2,9 +2,8 @@
 //!
 //! Probes and metrics are read from memory, so that an outage of a store never makes them wait; the status says what it could not read.
 
-use actix_web::http::Version;
 use actix_web::http::header::ContentType;
-use actix_web::{HttpRequest, HttpResponse};
+use actix_web::{HttpResponse, web};
 use judge_relay_operations::common::redaction::Clearance;
 use judge_relay_operations::delivery::self_test::{self, Arrival};
 use judge_relay_operations::reports::status::{Facts, Notice, StoreFacts, oldest_seconds};
@@ -17,13 +16,12 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::admin::dead_letter_reads::whose;
-use super::auth::{self, Caller, Permission, tenant_asked_for};
+use super::auth::{Caller, tenant_asked_for};
 use super::call::{Call, Public, ReadStatus, Reply};
 use super::{Api, ApiError};
 
 /// The format of Prometheus's text.
 const METRICS_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
-const PROXY_HEADERS: [&str; 5] = ["forwarded", "via", "x-forwarded-for", "x-forwarded-host", "x-real-ip"];
 
 /// The liveness response.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -114,34 +112,25 @@ pub async fn readyz(call: Public) -> HttpResponse {
     response.json(readiness)
 }
 
-/// Returns the metrics in the Prometheus text format. They name every tenant, so a request that came through a proxy
-/// needs a viewer, operator or admin token from the administrator's tenant. A direct request doesn't need a token.
+/// Returns the metrics in the Prometheus text format. They name every tenant, so the token must belong to the
+/// administrator's tenant. To scrape them without a token, use the port in `JUDGE_RELAY_PROBE_LISTEN`.
 #[utoipa::path(
     get, path = "/metrics", tag = "operation",
     responses(
         (status = 200, description = "The metrics", body = String, content_type = "text/plain"),
-        (status = 401, description = "The request came through a proxy without a valid token"),
-        (status = 403, description = "The request came through a proxy, and its token can't read the metrics"),
+        (status = 403, description = "The token is a client token, or it doesn't belong to the administrator's tenant"),
     ),
 )]
-pub async fn metrics(call: Public) -> Reply {
-    if is_proxied(&call.request) {
-        let caller = auth::caller(&call.api, &call.request, Permission::ReadStatus).await?;
-        if caller.tenant != call.api.admin_tenant {
-            return Err(ApiError::Forbidden("viewer, operator or admin, in the administrator's tenant"));
-        }
+pub async fn metrics(call: Call<ReadStatus>) -> Reply {
+    if call.tenant() != call.api.admin_tenant {
+        return Err(ApiError::Forbidden("viewer, operator or admin, in the administrator's tenant"));
     }
-    Ok(HttpResponse::Ok().content_type(METRICS_TYPE).body((call.api.metrics)()))
+    Ok(metrics_without_token(call.api).await)
 }
 
-/// Whether a reverse proxy has left its trace on the request.
-fn is_proxied(request: &HttpRequest) -> bool {
-    let headers = request.headers();
-    // A mesh's sidecar adds `X-Forwarded-Proto: http` to a direct scrape too.
-    let ended_tls = headers.get("x-forwarded-proto").is_some_and(|scheme| scheme != "http");
-    // Unless it's configured, nginx adds no header, but it downgrades the protocol.
-    let is_downgraded = request.version() == Version::HTTP_10;
-    ended_tls || is_downgraded || PROXY_HEADERS.iter().any(|name| headers.contains_key(*name))
+/// Only the probes' port mounts this handler.
+pub(super) async fn metrics_without_token(api: web::Data<Api>) -> HttpResponse {
+    HttpResponse::Ok().content_type(METRICS_TYPE).body((api.metrics)())
 }
 
 /// Returns the status of the service, including its actors and lanes.

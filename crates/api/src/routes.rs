@@ -211,12 +211,13 @@ pub fn configure(config: &mut web::ServiceConfig, api: web::Data<Api>) {
     config.default_service(web::to(no_such_route));
 }
 
-/// Mounts only `/healthz` and `/readyz`.
+/// Mounts only `/healthz`, `/readyz` and `/metrics`, none of which needs a token here.
 pub fn configure_probes(config: &mut web::ServiceConfig, api: web::Data<Api>) {
     config.app_data(api);
     for endpoint in endpoints().iter().filter(|endpoint| ["/healthz", "/readyz"].contains(&&*endpoint.path)) {
         config.service(resource(&[endpoint]));
     }
+    config.route("/metrics", web::get().to(monitoring::metrics_without_token));
 }
 
 /// Mounts the API's routes.

@@ -39,7 +39,7 @@ pub const EXIT_CONFIGURATION: i32 = 64;
 pub struct Config {
     /// Where the HTTP server listens, `host:port`.
     pub listen: String,
-    /// Where a second server answers only the health checks.
+    /// Where a second server serves only the health checks and the metrics.
     pub probe_listen: Option<String>,
     /// PostgreSQL.
     pub database_url: Secret,

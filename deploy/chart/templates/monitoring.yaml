@@ -1,20 +1,26 @@
 {{- $name := include "judge-relay.name" . }}
 {{- if .Values.serviceMonitor.enabled }}
+# For Prometheus. The probes' port serves the metrics without a token, even while PostgreSQL is down.
+{{ include "judge-relay.innerService" (dict "root" . "name" (print $name "-metrics") "pods" $name "port" 8081 "portName" "probes" "isHeadless" true) }}
+---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 {{ include "judge-relay.metadata" (dict "root" . "name" $name "labels" .Values.serviceMonitor.labels) }}
 spec:
   selector:
     matchExpressions:
-      - { key: app.kubernetes.io/name, operator: In, values: [{{ $name }}, {{ $name }}-judger] }
+      - { key: app.kubernetes.io/name, operator: In, values: [{{ $name }}-metrics, {{ $name }}-judger] }
   endpoints:
+    - port: probes
+      interval: 15s
+      relabelings: [{ action: replace, targetLabel: job, replacement: {{ $name }} }]
     - { port: http, interval: 15s }
 {{- end }}
 {{- if .Values.prometheusRule.enabled }}
 {{- $rules := .Files.Get "prometheus-rules.yaml" | fromYaml }}
 {{- $selector := .Values.prometheusRule.selector }}
 {{- if and .Values.serviceMonitor.enabled (not $selector) }}
-{{- /* The Prometheus Operator names a job after its Service. */}}
+{{- /* The Prometheus Operator names a job after its Service, unless it's relabeled as above. */}}
 {{- $selector = printf `namespace="%s",job=~"%s(-judger)?"` .Release.Namespace $name }}
 {{- end }}
 {{- if $selector }}

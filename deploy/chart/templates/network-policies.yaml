@@ -1,8 +1,7 @@
 {{- $name := include "judge-relay.name" . }}
 {{- $policy := .Values.networkPolicy }}
-{{- /* For each part, by the suffix of its name: the parts that call it, and the peers. */}}
+{{- /* For each part, by the suffix of its name: the parts that call it. */}}
 {{- $callers := dict "" (list "" "-judger" "-controller" "-drill") }}
-{{- $peers := dict "" (concat $policy.clients $policy.monitoring) "-judger" $policy.monitoring }}
 {{- if .Values.judger.enabled }}
 {{- $callers = merge $callers (dict "-judger" (list "") "-sandbox" (list "-judger")) }}
 {{- else if .Values.trial.enabled }}
@@ -34,5 +33,13 @@ spec:
           namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ quote $.Release.Namespace }} } }
           {{- end }}
         {{- end }}
-        {{- with get $peers $part }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- if eq $part "" }}
+        {{- with $policy.clients }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- /* Not the probes' port, which serves the metrics without a token. */}}
+      ports: [{ protocol: TCP, port: 8080 }]
+      {{- end }}
+    {{- if and $policy.monitoring (has $part (list "" "-judger")) }}
+    - from:
+        {{- toYaml $policy.monitoring | nindent 8 }}
+    {{- end }}
 {{- end }}

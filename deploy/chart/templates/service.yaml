@@ -8,7 +8,7 @@
 {{- range .Values.caFiles }}
 {{- $read = append $read (lookup "v1" (ternary "Secret" "ConfigMap" (hasKey . "secret")) $.Release.Namespace (.secret | default .configMap) | dig "data" .key "") }}
 {{- end }}
-{{- $annotations := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8080" "checksum/secrets" (toJson $read | sha256sum) }}
+{{- $annotations := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8081" "checksum/secrets" (toJson $read | sha256sum) }}
 {{- include "judge-relay.account" $this }}
 apiVersion: apps/v1
 kind: Deployment
@@ -124,6 +124,7 @@ spec:
   type: {{ .Values.service.type }}
   ipFamilyPolicy: PreferDualStack
   selector: { app.kubernetes.io/name: {{ $name }} }
+  {{- /* Never add the probes' port: it serves the metrics without a token, and this Service may be public. */}}
   ports:
     - { name: http, port: 8080, targetPort: http }
 ---

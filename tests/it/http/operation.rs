@@ -8,7 +8,6 @@ use judge_relay_supervision::{ActorHandle, Escalation, PassLoop, Policy, Registr
 use serde_json::{Value, json};
 
 use super::{ADMIN, CLIENT, api, api_with, api_without_stores, token_row};
-use crate::harness::socket::{Socket, status_of};
 
 /// An actor whose boundary is down.
 struct Relay(ActorHandle);
@@ -103,7 +102,7 @@ async fn what_nobody_serves_is_answered_in_the_form_of_every_error() {
 async fn a_process_is_alive_without_postgresql_and_shows_that_it_has_none() {
     let scene = api_without_stores().await;
     assert_eq!(scene.get("/healthz", "").await.status, 200);
-    assert_eq!(scene.get("/metrics", "").await.text, "judge_relay_up 1\n");
+    assert_eq!(scene.get("/metrics", ADMIN).await.text, "judge_relay_up 1\n");
     let status = scene.get("/v1/status", ADMIN).await;
     assert_eq!(status.status, 200);
     assert_eq!((&status.json()["store_answers"], &status.json()["lanes"]), (&json!(false), &Value::Null));
@@ -111,27 +110,15 @@ async fn a_process_is_alive_without_postgresql_and_shows_that_it_has_none() {
 }
 
 #[actix::test]
-async fn metrics_need_a_token_behind_a_proxy() {
+async fn metrics_need_a_token_of_the_administrators_tenant() {
     let scene = api().await;
     token_row(&scene.pool, "our-viewer", "judge", "viewer").await.unwrap();
     token_row(&scene.pool, "their-admin", "other", "admin").await.unwrap();
-    for header in [
-        ("x-forwarded-for", "203.0.113.7"),
-        ("x-forwarded-proto", "https"),
-        ("x-forwarded-host", "judge.example.org"),
-        ("x-real-ip", "203.0.113.7"),
-        ("forwarded", "for=203.0.113.7"),
-        ("via", "1.1 Caddy"),
-    ] {
-        for (token, status) in [("", 401), (CLIENT, 403), ("their-admin", 403), ("our-viewer", 200), (ADMIN, 200)] {
-            let answer = scene.send("GET", "/metrics", token, &[header], "").await;
-            assert_eq!(answer.status, status, "{header:?} {token}");
-            assert_eq!(answer.text.contains("judge_relay_up"), status == 200);
-        }
+    for (token, status) in [("", 401), (CLIENT, 403), ("their-admin", 403), ("our-viewer", 200), (ADMIN, 200)] {
+        let answer = scene.get("/metrics", token).await;
+        assert_eq!(answer.status, status, "{token}");
+        assert_eq!(answer.text.contains("judge_relay_up"), status == 200);
     }
-    assert_eq!(scene.send("GET", "/metrics", "", &[("x-forwarded-proto", "http")], "").await.status, 200);
-    let from_nginx = Socket::open(&scene.base, "GET /metrics HTTP/1.0\r\nHost: test\r\n\r\n").await.head().await;
-    assert_eq!(status_of(&from_nginx), 401);
 }
 
 #[actix::test]

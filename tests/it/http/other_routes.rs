@@ -8,7 +8,6 @@ pub const OTHER_ROUTES: &[(&str, &[&str])] = &[
         &[
             "GET /healthz",
             "GET /readyz",
-            "GET /metrics",
             "GET /openapi.json",
             "GET /dashboard",
             "GET /dashboard/assets/{name}",

@@ -1,6 +1,7 @@
 //! A service whose clock is hours off: it is shown and corrected towards the controller, and changes nothing else.
 
 use judge_relay_fake_controller::{Restart, When};
+use judge_relay_lab::variables::ADMIN_TOKEN;
 
 use crate::harness::app::{HasApi, ServeProcess, TestApp};
 use crate::harness::load::{JUDGED, STANDSTILL, assert_exactly_once, busy_judge, number, submit, until};
@@ -24,7 +25,7 @@ const MISDATED: &str = "
 
 /// A gauge of the stores is missing until the replica has first read them.
 async fn metric(app: &TestApp<impl HasApi>, name: &str) -> Option<f64> {
-    let text = app.get("/metrics", "").await.text;
+    let text = app.get("/metrics", ADMIN_TOKEN).await.text;
     let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
     line.map(|value| value.parse().unwrap())
 }

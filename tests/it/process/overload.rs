@@ -15,6 +15,7 @@ use crate::harness::database::until;
 use crate::harness::process::PRODUCTION_TIMEOUTS;
 use crate::harness::socket::Socket;
 use crate::harness::wait::until_contains;
+use crate::harness::wait::until_ok;
 use crate::http::with;
 
 const SLOW_INSERTS: &str = "
@@ -89,12 +90,26 @@ async fn a_batch_that_takes_too_long_is_told_to_be_smaller() {
 }
 
 #[actix::test]
-async fn the_port_for_probes_serves_nothing_else() {
+async fn only_the_port_for_probes_serves_metrics_without_a_token() {
     let address = format!("127.0.0.1:{}", free_port().unwrap());
     let service = TestApp::builder().variable("JUDGE_RELAY_PROBE_LISTEN", &address).serve().await;
-    for (path, status) in [("healthz", 200), ("readyz", 200), ("metrics", 404), ("v1/status", 404)] {
-        assert_eq!(service.get(&format!("http://{address}/{path}"), ADMIN_TOKEN).await.status, status, "{path}");
+    for (path, status) in [("healthz", 200), ("readyz", 200), ("metrics", 200), ("v1/status", 404)] {
+        assert_eq!(service.get(&format!("http://{address}/{path}"), "").await.status, status, "{path}");
     }
+    assert!(service.get(&format!("http://{address}/metrics"), "").await.text.contains("judge_relay_actor_up"));
+    service.get("/metrics", "").await.problem(401);
+}
+
+#[actix::test]
+async fn the_port_for_probes_serves_metrics_while_postgresql_is_down() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let database = format!("postgres://u@{}/d", silent.local_addr().unwrap());
+    let address = format!("127.0.0.1:{}", free_port().unwrap());
+    let variables = [("DATABASE_URL", &*database), ("JUDGE_RELAY_PROBE_LISTEN", &*address)];
+    let service = TestApp::builder().variables(&variables).spawn().await;
+    let url = format!("http://{address}/metrics");
+    let answer = until_ok(async || service.try_send("GET", &url, "", &[], "").await).await;
+    assert!(answer.status == 200 && answer.text.contains("judge_relay_"), "{answer:?}");
 }
 
 /// Each sends the headers of a request, but never its body.

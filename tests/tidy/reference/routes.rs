@@ -26,8 +26,7 @@ get a 408 if the request body arrives too slowly, and a 415 if it's compressed o
 
 const OTHERS: &str = "\
 The API's routes are also served under `/dashboard/api`, with the same [permissions](security.md#roles). This table
-covers the dashboard's pages and the routes that don't take a token. A *ticket* is a signed URL that expires. Through a
-proxy, `/metrics` [needs a token](../operating/monitoring.md).";
+covers the dashboard's pages and the routes that don't take a token. A *ticket* is a signed URL that expires.";
 
 pub fn blocks(document: &Value) -> Vec<String> {
     let endpoints = judge_relay_api::endpoints();
