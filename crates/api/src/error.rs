@@ -301,8 +301,8 @@ impl ApiError {
                  PATCH /v1/admin/tokens/NAME with {\"shared_controls\": true} and JUDGE_RELAY_ADMIN_TOKEN."
                 .to_owned(),
             ApiError::OutlivesCaller(own_expiry) => format!(
-                "Your token expires at {}, so you can't create, extend or rotate a token that's valid after that. Set \
-                 expires_at to that time or earlier, or ask an admin whose token lasts longer.",
+                "Your token expires at {}, so you can't create, extend, rotate or give shared controls to a token that's \
+                 valid after that. Set expires_at to that time or earlier, or ask an admin whose token lasts longer.",
                 own_expiry.to_rfc3339_opts(SecondsFormat::Secs, true)
             ),
             ApiError::Busy => format!(

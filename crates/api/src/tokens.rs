@@ -48,7 +48,8 @@ impl fmt::Debug for MadeToken {
     responses(
         (status = 201, description = "The token, which is shown only once", body = MadeToken),
         (status = 403,
-            description = "The caller isn't an administrator of that tenant, or the token would outlive the caller's"),
+            description = "The caller isn't an administrator of that tenant, or the token would have `shared_controls` \
+                and the caller doesn't, or it would outlive the caller's"),
         (status = 409, description = "A live token already has this name"),
     ),
 )]
@@ -110,7 +111,7 @@ pub async fn rotate(call: Call<ManageTokens>, name: web::Path<String>) -> Reply 
         (status = 200, description = "The updated settings", body = TokenSettings),
         (status = 403,
             description = "The caller isn't an administrator, or the token would have `shared_controls` and the caller \
-                doesn't, or it would be extended beyond the caller's expiration date"),
+                doesn't, or it would gain time or `shared_controls` beyond the caller's expiration date"),
         (status = 404, description = "There isn't a live token with this name"),
         (status = 409,
             description = "A token with this role can't have `shared_controls`, or a field doesn't have its `expected` \

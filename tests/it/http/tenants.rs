@@ -10,7 +10,7 @@ use judge_relay_supervision::{ActorHandle, PassLoop, Registry, supervise};
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, scene};
-use super::{ADMIN, CLIENT, STRANGER, submission};
+use super::{ADMIN, CLIENT, STRANGER, api, submission};
 use crate::harness::app::{Answer, ApiOnly, TestApp};
 use crate::harness::command::{json_of, run};
 use crate::harness::database::{TestDatabase, connect, rows, until};
@@ -123,6 +123,38 @@ async fn an_administrator_without_shared_controls_cannot_obtain_them() {
     assert_eq!(scene.act(&new, PAUSE, &Value::Null).await.status, 200);
     assert_eq!(set(&scene, &admin, "new", json!({"shared_controls": false})).await.status, 200);
     scene.act(&new, PAUSE, &Value::Null).await.problem(403);
+}
+
+#[actix::test]
+async fn a_new_token_gets_shared_controls_by_default_only_from_a_token_that_has_them() {
+    let scene = api().await;
+    rows(&connect(scene.database_url()).await, "delete from api_tokens").await;
+    for has_them in [false, true] {
+        let admin =
+            json!({"name": has_them.to_string(), "tenant": "judge", "role": "admin", "shared_controls": has_them});
+        let admin = secret_of(&scene.act(ADMIN, TOKENS, &admin).await);
+        for role in ["operator", "admin"] {
+            let new = json!({"name": format!("{role} by {has_them}"), "tenant": "judge", "role": role});
+            let token = secret_of(&scene.act(&admin, TOKENS, &new).await);
+            assert_eq!(scene.act(&token, PAUSE, &Value::Null).await.status, if has_them { 200 } else { 403 }, "{new}");
+        }
+    }
+}
+
+#[actix::test]
+async fn an_expiring_admin_gives_shared_controls_only_until_it_expires() {
+    let scene = api().await;
+    let mut guest = String::new();
+    for (name, expires_at) in
+        [("lasting", None), ("helper", Some("2099-01-01T00:00:00Z")), ("guest", Some("2099-01-01T00:00:00Z"))]
+    {
+        let body = json!({
+            "name": name, "tenant": "judge", "role": "admin", "shared_controls": name == "guest", "expires_at": expires_at,
+        });
+        guest = secret_of(&scene.act(ADMIN, TOKENS, &body).await);
+    }
+    set(&scene, &guest, "lasting", json!({"shared_controls": true})).await.problem(403);
+    assert_eq!(set(&scene, &guest, "helper", json!({"shared_controls": true})).await.status, 200);
 }
 
 #[actix::test]

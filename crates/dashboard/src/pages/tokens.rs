@@ -1,11 +1,12 @@
 //! The tenant's tokens, with actions to create, change, rotate and revoke them.
 
-use judge_relay_api::auth::Permission;
+use judge_relay_api::auth::{Caller, Permission};
 use judge_relay_api::error::ApiError;
 use judge_relay_operations::operator::tokens::Role;
 use judge_relay_operations::operator::tokens::rules::fits_in_path;
+use judge_relay_protocol::token::grant::{Access, Grant, Manager};
 use judge_relay_store::operator::tokens as store;
-use judge_relay_store::operator::tokens::{TokenReport, is_later};
+use judge_relay_store::operator::tokens::TokenReport;
 use maud::{Markup, html};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
@@ -97,6 +98,13 @@ fn settings(context: &PageContext, token: &TokenReport) -> Markup {
     } }
 }
 
+fn may_rotate(context: &PageContext, token: &TokenReport) -> bool {
+    let Caller { name, tenant, shared_controls, expires_at, .. } = &context.caller;
+    let reader = Manager { name, tenant: Some(tenant), shared_controls: *shared_controls, expires_at: *expires_at };
+    let access = Access { tenant: &token.tenant, shared_controls: token.shared_controls, expires_at: token.expires_at };
+    reader.decide(Grant::Rotate(access)).is_ok()
+}
+
 /// A token can only be revoked if it's one of two, has expired, or has a permission or a lifetime that the reader lacks.
 fn ways(context: &PageContext, token: &TokenReport, tokens: &[TokenReport]) -> Markup {
     let has_two = tokens.iter().filter(|other| other.name == token.name).count() > 1;
@@ -106,14 +114,13 @@ fn ways(context: &PageContext, token: &TokenReport, tokens: &[TokenReport]) -> M
         (true, false) => ("?which=newer", L::RevokeNewerToken),
     };
     let is_expired = token.expires_at.is_some_and(|at| at <= context.now);
-    let outlives_reader = is_later(token.expires_at, context.caller.expires_at);
     let effect = match (token.name == context.caller.name, has_two) {
         (false, _) => L::RevokeAsks,
         (true, false) => L::RevokeOwnAsks,
         (true, true) => L::RevokeMaybeOwnAsks,
     };
     html! {
-        @if !has_two && !is_expired && !outlives_reader && (context.may_control() || !token.shared_controls) {
+        @if !has_two && !is_expired && may_rotate(context, token) {
             form.act data-url=(route(context, token, ":rotate")) data-reveal="token"
                 data-confirm=(context.named(L::RotateToken, &token.name)) data-ask=(context.label(L::RotateAsks)) {
                 button.plain { (context.label(L::Rotate)) }

@@ -6,6 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use chrono::{DateTime, Utc};
 pub use judge_relay_protocol::token::Role;
+use judge_relay_protocol::token::grant::{Excess, Grant};
 use judge_relay_protocol::token::hash_of;
 use judge_relay_store::StoreError;
 use judge_relay_store::audit::{self, Action, Expected};
@@ -37,7 +38,7 @@ command! {
         /// The token's role.
         pub role: Role,
         /// Whether the token can control the lanes and actors, which all tenants share. If you leave this out, operator
-        /// and admin tokens get this permission as long as there's only one tenant.
+        /// and admin tokens get this permission as long as your own token has it and there's only one tenant.
         pub shared_controls: Option<bool>,
         /// When the token expires. By default, it never does. If your own token expires, you must specify a time that
         /// isn't later than that.
@@ -101,19 +102,17 @@ fn validate(new: NewToken, validation: &mut Validation) -> NewToken {
 pub async fn create(session: Session<'_>, authority: Authority, input: Input<NewToken>) -> Outcome<(Token, String)> {
     let NewToken { name, tenant, role, shared_controls, expires_at } = input.validated(validate)?;
     let (row, secret) = (TokenRow { name, tenant, role }, fresh_token());
-    let settings = Settings { shared_controls, expires_at: Some(expires_at) };
-    let (error, reason) = if !authority.any_tenant && row.tenant != session.tenant {
-        let roles = "admin of that tenant, or the administrator's token of the environment";
-        (OperationError::Forbidden(roles), "the token would belong to another tenant".to_owned())
-    } else if let Err(refusal) = authority.manager(session).check_new(settings) {
-        (refused(refusal.clone()), refusal.to_string())
-    } else {
-        match session.store(store::create(session.pool, session.by, &row, settings, &hash_of(&secret))).await {
-            // The only constraint that valid values can break.
-            Err(OperationError::Store(StoreError::Refused(_))) => {
-                (OperationError::TokenNameTaken(row.name.clone()), "a live token already has this name".to_owned())
+    let grant = Grant::Create(&row.tenant, Settings { shared_controls, expires_at: Some(expires_at) });
+    let (error, reason) = match authority.manager(session).decide(grant) {
+        Err(excess) => (refused(TokenRefusal::Exceeds(excess)), excess.to_string()),
+        Ok(settings) => {
+            match session.store(store::create(session.pool, session.by, &row, settings, &hash_of(&secret))).await {
+                // The only constraint that valid values can break.
+                Err(OperationError::Store(StoreError::Refused(_))) => {
+                    (OperationError::TokenNameTaken(row.name.clone()), "a live token already has this name".to_owned())
+                }
+                created => return Ok((created?, secret)),
             }
-            created => return Ok((created?, secret)),
         }
     };
     let tenant = if authority.any_tenant { row.tenant.as_str() } else { session.tenant };
@@ -161,8 +160,11 @@ async fn change(session: Session<'_>, authority: Authority, name: &str, change: 
 fn refused(refusal: TokenRefusal) -> OperationError {
     match refusal {
         TokenRefusal::Missing => OperationError::NotFound("token"),
-        TokenRefusal::NeedsSharedControls => OperationError::NeedsSharedControls,
-        TokenRefusal::OutlivesManager(own_expiry) => OperationError::OutlivesCaller(own_expiry),
+        TokenRefusal::Exceeds(Excess::OtherTenant) => {
+            OperationError::Forbidden("admin of that tenant, or the administrator's token of the environment")
+        }
+        TokenRefusal::Exceeds(Excess::SharedControls) => OperationError::NeedsSharedControls,
+        TokenRefusal::Exceeds(Excess::Outlives(own_expiry)) => OperationError::OutlivesCaller(own_expiry),
         TokenRefusal::Conflict(why) => OperationError::NotNow(why.to_owned()),
         TokenRefusal::Changed(changed) => OperationError::NotNow(changed.to_string()),
     }

@@ -8,6 +8,8 @@ use chrono::{DateTime, Utc};
 use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::token::Role;
+use judge_relay_protocol::token::grant::{Access, Excess, Grant};
+pub use judge_relay_protocol::token::grant::{Manager, Settings};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -25,15 +27,6 @@ pub struct TokenRow {
     /// The tenant whose submissions it can read and create.
     pub tenant: String,
     pub role: Role,
-}
-
-/// The settings of a token. What is `None` gets its default in a new token, and stays as it is in an existing one.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Settings {
-    /// May it control lanes and actors? By default operators and administrators may, while only one tenant exists.
-    pub shared_controls: Option<bool>,
-    /// When it expires; by default never.
-    pub expires_at: Option<Option<DateTime<Utc>>>,
 }
 
 json_row! {
@@ -171,42 +164,6 @@ pub async fn create(pool: &Pool, by: &str, row: &TokenRow, settings: Settings, h
         .await
 }
 
-/// Who changes a token.
-#[derive(Clone, Copy, Debug)]
-pub struct Manager<'a> {
-    /// The name for the audit log.
-    pub name: &'a str,
-    /// The tenant that the token must belong to; none: any.
-    pub tenant: Option<&'a str>,
-    /// Without this right, the manager cannot obtain or prolong a token that has it.
-    pub shared_controls: bool,
-    /// When the manager's own token expires. No token that the manager obtains or prolongs may last longer.
-    pub expires_at: Option<DateTime<Utc>>,
-}
-
-impl Manager<'_> {
-    /// Checks that the manager may create a token with these settings.
-    pub fn check_new(&self, settings: Settings) -> Result<(), TokenRefusal> {
-        if settings.shared_controls == Some(true) && !self.shared_controls {
-            return Err(TokenRefusal::NeedsSharedControls);
-        }
-        self.check_expiry(settings.expires_at.flatten())
-    }
-
-    /// Checks that the manager may hand out a token that expires at this time, or never.
-    fn check_expiry(&self, expires_at: Option<DateTime<Utc>>) -> Result<(), TokenRefusal> {
-        match self.expires_at {
-            Some(own) if is_later(expires_at, Some(own)) => Err(TokenRefusal::OutlivesManager(own)),
-            _ => Ok(()),
-        }
-    }
-}
-
-/// Compares two expiry dates, where `None` means never.
-pub fn is_later(one: Option<DateTime<Utc>>, other: Option<DateTime<Utc>>) -> bool {
-    other.is_some_and(|other| one.is_none_or(|one| one > other))
-}
-
 /// One of the live tokens of a name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WhichToken {
@@ -246,12 +203,8 @@ pub enum TokenRefusal {
     /// There is none, or it belongs to another tenant.
     #[error("the tenant has no live token of this name")]
     Missing,
-    /// The manager would gain a right.
-    #[error("this needs the right shared_controls")]
-    NeedsSharedControls,
-    /// The token would be valid after the manager's own has expired, which happens at this time.
-    #[error("the token would outlive the caller's")]
-    OutlivesManager(DateTime<Utc>),
+    #[error(transparent)]
+    Exceeds(Excess),
     /// The token's state does not allow the change.
     #[error("{0}")]
     Conflict(&'static str),
@@ -300,23 +253,14 @@ fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: TokenChange<'_
     {
         return Some(TokenRefusal::Changed(changed));
     }
-    let has_right_afterwards = match change {
-        TokenChange::Rotate(_) => token.shared_controls,
-        TokenChange::Set(settings, _) => settings.shared_controls.unwrap_or(token.shared_controls),
-        TokenChange::Revoke(_) => false,
-    };
-    if has_right_afterwards && !by.shared_controls {
-        return Some(TokenRefusal::NeedsSharedControls);
-    }
-    let granted_expiry = match change {
-        TokenChange::Rotate(_) => Some(token.expires_at),
-        TokenChange::Set(settings, _) => settings.expires_at.filter(|new| is_later(*new, token.expires_at)),
+    let access = Access { tenant: &token.tenant, shared_controls: token.shared_controls, expires_at: token.expires_at };
+    let grant = match change {
+        TokenChange::Rotate(_) => Some(Grant::Rotate(access)),
+        TokenChange::Set(settings, _) => Some(Grant::Change(access, settings)),
         TokenChange::Revoke(_) => None,
     };
-    if let Some(expires_at) = granted_expiry
-        && let Err(refusal) = by.check_expiry(expires_at)
-    {
-        return Some(refusal);
+    if let Some(Err(excess)) = grant.map(|grant| by.decide(grant)) {
+        return Some(TokenRefusal::Exceeds(excess));
     }
     Some(TokenRefusal::Conflict(match change {
         TokenChange::Rotate(_) if has_two => "two live tokens have this name already; revoke one of them first",
@@ -324,7 +268,9 @@ fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: TokenChange<'_
             "the token has expired; set a later expiry date first, or revoke it and create a new one"
         }
         TokenChange::Rotate(_) if HiddenTenant::Shadows.matches(&token.tenant) => SHADOWS_GET_NO_TOKENS,
-        TokenChange::Set(..) if has_right_afterwards && !token.role.known().is_some_and(Role::operates) => {
+        TokenChange::Set(Settings { shared_controls: Some(true), .. }, _)
+            if !token.role.known().is_some_and(Role::operates) =>
+        {
             "only tokens of role operator or admin can have shared_controls"
         }
         TokenChange::Revoke(WhichToken::Only) if has_two => {

@@ -1,5 +1,9 @@
 //! Bearer tokens.
 
+pub mod grant;
+#[cfg(test)]
+mod tests;
+
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
 
