@@ -53,6 +53,39 @@ async fn a_role_is_bound_by_its_login_and_its_memberships() {
     }
 }
 
+#[tokio::test]
+async fn a_membership_counts_unless_it_has_neither_inherit_nor_set() {
+    let database = TestDatabase::fresh().await;
+    let (school, service) = tokio::join!(new_role(&database), new_role(&database));
+    let setup =
+        format!("insert into enqueue_bindings values ('{school}', 'school'); grant insert on submissions to {service}");
+    database.execute(&setup).await;
+    // Before PostgreSQL 16, every member can use SET ROLE.
+    let memberships: &[_] = match &*database.row("select current_setting('server_version_num')::int / 10000").await {
+        "14" | "15" => &[("", true), ("with admin option", true)],
+        _ => &[
+            ("with inherit true, set true", true),
+            ("with inherit true, set false", true),
+            ("with inherit false, set true", true),
+            ("with inherit false, set false", false),
+            ("with admin true, inherit false, set false", false),
+        ],
+    };
+    for (options, counts) in memberships {
+        for (role, as_member) in [(&school, ["42501", "ok"]), (&service, ["ok", "ok"])] {
+            let login = new_role(&database).await;
+            let grant = format!(
+                "alter role {login} noinherit; grant execute on function {SIGNATURE} to {login};
+                 grant {role} to {login} {options}; set session authorization {login}"
+            );
+            database.execute(&grant).await;
+            let outcomes = [outcome(&database, "default").await, outcome(&database, "school").await];
+            assert_eq!(outcomes, if *counts { as_member } else { ["ok", "42501"] }, "{grant}");
+            database.execute("reset session authorization").await;
+        }
+    }
+}
+
 /// Gives a tenant a row in every public view. The user's ID is a number only in the tenant `own`.
 async fn fill_views(database: &TestDatabase, tenant: &str) {
     let user = if tenant == "own" { "42" } else { "ann" };

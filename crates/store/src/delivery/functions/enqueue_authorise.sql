@@ -13,7 +13,8 @@ begin
         raise exception using errcode = 'insufficient_privilege',
             message = format('role %I may not submit for tenant %L; it is limited to: %s', session_user, wanted,
                              array_to_string(allowed, ', ')),
-            hint = 'Pass one of these as tenant, or have an administrator add a row to enqueue_bindings.';
+            hint = 'Pass one of these as tenant, or have an administrator add a row to enqueue_bindings. '
+                'A role''s first binding replaces default, so add a row for default too if the role still needs it.';
     end if;
 end
 $$;
