@@ -85,12 +85,16 @@ pub(super) fn tcp(host: &str, port: u16, has_tls: bool, login: &RedisConnectionI
 }
 
 fn server(url: &str) -> anyhow::Result<Route> {
-    let url = url::Url::parse(url).map_err(|error| anyhow!("cannot be used: {error}; {ESCAPES}"))?;
+    let mut url = url::Url::parse(url).map_err(|error| anyhow!("cannot be used: {error}; {ESCAPES}"))?;
     ensure!(
         url.fragment() != Some("insecure"),
         "cannot have #insecure; name the server's certificate or its private authority with sslrootcert, and add \
          sslmode=verify-ca if it is for another host name"
     );
+    // We always speak RESP2. With RESP3, the login is a `HELLO`, and the client library passes on a server's rejection
+    // of it, which can quote the password.
+    let parameters: Vec<_> = url.query_pairs().into_owned().filter(|(name, _)| name != "protocol").collect();
+    url.query_pairs_mut().clear().extend_pairs(parameters);
     let server = url.into_connection_info();
     let server =
         server.map_err(|error| anyhow!("cannot be used: {error}; it must look like redis://:password@host:6379/0"))?;
@@ -161,5 +165,24 @@ mod tests {
         assert_eq!((login.username(), login.password()), (Some("ann"), Some("p@ss")));
         let own = sentinels[0].redis_settings();
         assert_eq!((own.username(), own.password()), (None, Some("s/p")));
+    }
+
+    #[test]
+    fn the_protocol_parameter_is_ignored() {
+        for url in [
+            "redis://ann:p%26+s@host/2?protocol=resp3",
+            "redis://ann:p%26+s@host/2?%70rotocol=3&protocol=resp3",
+            "redis://ann:p%26+s@host/2?protocol=resp3?pass=mistyped",
+            "unix:///redis.sock?user=ann&protocol=resp3&pass=p%26%2Bs&db=2",
+            "redis+sentinel://ann:p%26+s@one/main/2?protocol=resp3",
+        ] {
+            let (login, sentinels) = match Address::parse(url).expect("readable").route {
+                Route::Server(server) => (server.redis_settings().clone(), Vec::new()),
+                Route::Sentinels { login, sentinels, .. } => (login, sentinels),
+            };
+            assert_eq!((login.username(), login.password(), login.db()), (Some("ann"), Some("p&+s"), 2), "{url}");
+            assert!(!login.protocol().supports_resp3(), "{url}");
+            assert!(sentinels.iter().all(|sentinel| !sentinel.redis_settings().protocol().supports_resp3()), "{url}");
+        }
     }
 }

@@ -70,6 +70,17 @@ async fn the_eviction_policy_is_found_with_either_info_or_config() {
     }
 }
 
+#[tokio::test]
+async fn a_url_with_resp3_needs_no_hello_and_never_shows_the_password() {
+    let options = on_loopback().setting("user", "relay on >hunter2 ~* +@all").setting("rename-command", "HELLO \"\"");
+    let redis = PrivateRedis::start(&options).unwrap();
+    for (password, expected) in [("hunter2", "Ok("), ("hunter3", "wrong user or password")] {
+        let url = format!("redis://relay:{password}@127.0.0.1:{}/0?protocol=resp3", port_of(&redis.url()));
+        let answer = redis_answers(&url, expected).await;
+        assert!(!answer.contains("hunter"), "{answer}");
+    }
+}
+
 #[actix::test]
 async fn hidden_catalogues_cost_only_their_figures() {
     let postgres = PrivatePostgres::start(&StoreOptions::disposable().setting("fsync", "off")).unwrap();
