@@ -5,7 +5,7 @@
 
 use std::fmt::Write;
 
-use chrono::{DateTime, DurationRound, NaiveTime, TimeDelta, TimeZone, Utc};
+use chrono::{DateTime, DurationRound, NaiveTime, TimeDelta, Utc};
 use judge_relay_store::reports::statistics::markers::{Marker, MarkerKind};
 use judge_relay_store::reports::statistics::{Point, Statistics};
 use maud::{Markup, html};
@@ -177,9 +177,10 @@ fn time_ticks(reader: Preferences, from: DateTime<Utc>, to: DateTime<Utc>) -> Ve
     let Ok(first) = reader.local(from).naive_local().duration_trunc(step) else { return Vec::new() };
     let clock_times = std::iter::successors(Some(first), |at| at.checked_add_signed(step));
     // A time that a clock change skips gets no label.
-    let times = clock_times.filter_map(|at| reader.zone.from_local_datetime(&at).earliest());
-    let label = |at: DateTime<chrono_tz::Tz>| {
-        (at.to_utc(), at.format(if at.time() == NaiveTime::MIN { "%m-%d" } else { "%H:%M" }).to_string())
+    let times = clock_times.filter_map(|at| reader.zone.instant(at).earliest());
+    let label = |at: DateTime<Utc>| {
+        let local = reader.local(at);
+        (at, local.format(if local.time() == NaiveTime::MIN { "%m-%d" } else { "%H:%M" }).to_string())
     };
     times.skip_while(|at| *at < from).take_while(|at| *at < to).map(label).collect()
 }

@@ -2,13 +2,13 @@
 
 use actix_web::{HttpRequest, web};
 use chrono::{DateTime, SecondsFormat, Utc};
-use chrono_tz::Tz;
 use judge_relay_api::Api;
 use judge_relay_api::auth::{Caller, Permission, caller};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::query::Query;
 use judge_relay_store::StoreError;
 use judge_relay_store::db::clock;
+use judge_relay_tabular::NamedZone;
 use maud::{Markup, html};
 use url::form_urlencoded::{Serializer, parse};
 
@@ -141,7 +141,7 @@ impl PageContext {
 }
 
 /// Drops empty fields, and converts times from this zone to UTC.
-fn normalized(query: &str, zone: Tz) -> String {
+fn normalized(query: &str, zone: NamedZone) -> String {
     let given = parse(query.as_bytes()).filter(|(name, value)| !value.is_empty() && name != "zone");
     let pairs = given.map(|(name, value)| {
         let time = parse_local(&value, zone).filter(|_| matches!(&*name, "from" | "to" | "since"));

@@ -2,9 +2,9 @@
 
 use actix_web::http::header::{ACCEPT_LANGUAGE, COOKIE, LOCATION, SET_COOKIE};
 use actix_web::{HttpRequest, HttpResponse};
-use chrono_tz::Tz;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::query::{Query, problem};
+use judge_relay_tabular::NamedZone;
 
 use super::labels::{Label, Language};
 
@@ -20,12 +20,13 @@ pub(super) struct Preferences {
     /// `dark` or `light`; `None` follows the system.
     pub(super) colours: Option<&'static str>,
     /// The zone in which times are shown and entered.
-    pub(super) zone: Tz,
+    pub(super) zone: NamedZone,
 }
 
 impl Preferences {
     #[cfg(test)]
-    pub(super) const DEFAULT: Preferences = Preferences { language: Language::English, colours: None, zone: Tz::UTC };
+    pub(super) const DEFAULT: Preferences =
+        Preferences { language: Language::English, colours: None, zone: NamedZone::UTC };
 
     /// Reads the cookies, falling back to the browser's preferences.
     pub(super) fn of(request: &HttpRequest) -> Preferences {
@@ -35,7 +36,7 @@ impl Preferences {
             Language::of(accepted.get(..2)?)
         };
         let colours = cookie(request, COLOURS).and_then(|word| colours_of(&word));
-        let zone = cookie(request, ZONE).and_then(|name| name.parse().ok()).unwrap_or(Tz::UTC);
+        let zone = cookie(request, ZONE).and_then(|name| name.parse().ok()).unwrap_or(NamedZone::UTC);
         Preferences { language: chosen.or_else(preferred).unwrap_or(Language::English), colours, zone }
     }
 
@@ -50,7 +51,7 @@ fn colours_of(word: &str) -> Option<&'static str> {
 }
 
 /// Parses the parameter `zone`.
-pub(super) fn zone_of(name: &str) -> Result<Tz, ApiError> {
+pub(super) fn zone_of(name: &str) -> Result<NamedZone, ApiError> {
     name.parse()
         .map_err(|_| ApiError::Invalid(vec![problem("zone", "must be a time zone, such as Asia/Shanghai or UTC")]))
 }

@@ -1,7 +1,7 @@
 //! Times in the reader's time zone.
 
-use chrono::{DateTime, NaiveDateTime, Offset, TimeDelta, TimeZone, Utc};
-use chrono_tz::Tz;
+use chrono::{DateTime, FixedOffset, NaiveDateTime, TimeDelta, Utc};
+use judge_relay_tabular::NamedZone;
 
 use super::preferences::Preferences;
 
@@ -17,13 +17,13 @@ impl Preferences {
     }
 
     /// The time on the reader's clock.
-    pub(super) fn local(self, at: DateTime<Utc>) -> DateTime<Tz> {
-        at.with_timezone(&self.zone)
+    pub(super) fn local(self, at: DateTime<Utc>) -> DateTime<FixedOffset> {
+        self.zone.local(at)
     }
 
     /// The zone's offset at a time. Abbreviations are ambiguous: CST is used in both China and Chicago.
     pub(super) fn offset(self, at: DateTime<Utc>) -> String {
-        let minutes = self.local(at).offset().fix().local_minus_utc() / 60;
+        let minutes = self.local(at).offset().local_minus_utc() / 60;
         let sign = if minutes < 0 { '-' } else { '+' };
         match (minutes.abs() / 60, minutes.abs() % 60) {
             (0, 0) => "UTC".to_owned(),
@@ -34,11 +34,49 @@ impl Preferences {
 }
 
 /// Parses the value of a form's time field. A time that a clock change repeats or skips gets the offset before the change.
-pub(super) fn parse_local(text: &str, zone: Tz) -> Option<DateTime<Utc>> {
+pub(super) fn parse_local(text: &str, zone: NamedZone) -> Option<DateTime<Utc>> {
     let local = text.parse().or_else(|_| NaiveDateTime::parse_from_str(text, "%Y-%m-%dT%H:%M")).ok()?;
-    if let Some(at) = zone.from_local_datetime(&local).earliest() {
-        return Some(at.to_utc());
+    if let Some(at) = zone.instant(local).earliest() {
+        return Some(at);
     }
-    let offset = zone.offset_from_utc_datetime(&local.checked_sub_signed(TimeDelta::days(1))?).fix();
+    let offset = *zone.local(local.checked_sub_signed(TimeDelta::days(1))?.and_utc()).offset();
     Some(local.checked_sub_offset(offset)?.and_utc())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_typed_time_follows_the_current_rules_of_its_zone() {
+        for (zone, typed, instant) in [
+            ("America/Vancouver", "2025-12-16T00:00", "2025-12-16T08:00:00Z"),
+            ("America/Vancouver", "2026-12-16T00:00", "2026-12-16T07:00:00Z"),
+            ("America/Winnipeg", "2026-12-16T00:00", "2026-12-16T05:00:00Z"),
+            ("Africa/Casablanca", "2026-12-16T00:00", "2026-12-16T00:00:00Z"),
+            ("Asia/Calcutta", "2026-12-16T05:30:00.25", "2026-12-16T00:00:00.25Z"),
+            // The first time is skipped, and the second is repeated.
+            ("Europe/Berlin", "2030-03-31T02:30", "2030-03-31T01:30:00Z"),
+            ("Europe/Berlin", "2030-10-27T02:30", "2030-10-27T00:30:00Z"),
+            ("Asia/Shanghai", "9999-12-31T23:59", "9999-12-31T15:59:00Z"),
+        ] {
+            assert_eq!(parse_local(typed, zone.parse().unwrap()), Some(instant.parse().unwrap()), "{typed} in {zone}");
+        }
+    }
+
+    #[test]
+    fn every_zone_keeps_its_name_and_converts_any_time() {
+        for zone in NamedZone::all() {
+            assert_eq!(zone.name().parse(), Ok(zone));
+            for at in [DateTime::<Utc>::MIN_UTC, DateTime::UNIX_EPOCH, DateTime::<Utc>::MAX_UTC] {
+                assert_eq!(zone.local(at), at);
+            }
+            let at: DateTime<Utc> = "2026-12-16T00:00:00Z".parse().unwrap();
+            assert_eq!(zone.instant(zone.local(at).naive_local()).single(), Some(at), "{zone:?}");
+        }
+        assert_eq!("UTC".parse(), Ok(NamedZone::UTC));
+        for name in ["", "Factory", "Etc/Unknown", "localtime", "asia/shanghai"] {
+            assert!(name.parse::<NamedZone>().is_err(), "{name}");
+        }
+    }
 }

@@ -4,6 +4,7 @@ mod cells;
 mod columns;
 mod delimited;
 mod json;
+mod named_zone;
 mod options;
 mod row;
 mod sheet;
@@ -17,6 +18,7 @@ use std::fmt;
 use std::io::Read;
 
 pub use columns::Column;
+pub use named_zone::{NamedZone, UnknownZone};
 pub use options::{DateOrder, Escapes, Quotes, StatusCodes, TableOptions};
 pub use row::Row;
 pub use sheet::{Sheet, SheetRow};

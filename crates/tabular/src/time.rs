@@ -9,9 +9,8 @@ use chrono::{
     DateTime, Datelike, FixedOffset, MappedLocalTime, Month, NaiveDate, NaiveDateTime, NaiveTime, SubsecRound, Utc,
     Weekday,
 };
-use chrono_tz::{TZ_VARIANTS, Tz};
 
-use super::{DateOrder, TableOptions, is_digits, plain, quoted};
+use super::{DateOrder, NamedZone, TableOptions, is_digits, plain, quoted};
 
 const UNKNOWN: &str = "is not a date with a time of day; write it like 2024-01-31T14:05:00+08:00";
 /// The number that spreadsheets give to 1970-01-01.
@@ -21,7 +20,7 @@ const SERIAL_EPOCH: f64 = 25_569.0;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Zone {
     /// A zone of the IANA database, with its daylight saving time.
-    Named(Tz),
+    Named(NamedZone),
     /// The same offset all year.
     Fixed(FixedOffset),
 }
@@ -31,8 +30,8 @@ impl FromStr for Zone {
 
     /// Abbreviations are refused: CST is both China and Chicago.
     fn from_str(text: &str) -> Result<Zone, Self::Err> {
-        let named = || TZ_VARIANTS.iter().find(|zone| text.contains('/') && zone.name().eq_ignore_ascii_case(text));
-        (offset(&plain(text)).map(Zone::Fixed).or_else(|| named().copied().map(Zone::Named)))
+        let named = || NamedZone::all().find(|zone| text.contains('/') && zone.name().eq_ignore_ascii_case(text));
+        (offset(&plain(text)).map(Zone::Fixed).or_else(|| named().map(Zone::Named)))
             .ok_or("must be a zone such as Asia/Shanghai or UTC, or an offset such as +08:00")
     }
 }
@@ -56,7 +55,7 @@ impl TableOptions {
         }
         let mapped =
             match zone.or(self.time_zone).ok_or("has no time zone; pass --time-zone, such as Asia/Shanghai or UTC")? {
-                Zone::Named(zone) => local.and_local_timezone(zone).map(|at| at.to_utc()),
+                Zone::Named(zone) => zone.instant(local),
                 Zone::Fixed(offset) => local.and_local_timezone(offset).map(|at| at.to_utc()),
             };
         match mapped {
@@ -118,7 +117,7 @@ fn numeric(text: &str) -> Option<Written> {
         10 | 13 | 16 | 19 => format!("{whole}{fraction}000000")[..16].parse().ok()?,
         _ => return None,
     };
-    Some((DateTime::from_timestamp_micros(microseconds)?.naive_utc(), Some(Zone::Named(Tz::UTC))))
+    Some((DateTime::from_timestamp_micros(microseconds)?.naive_utc(), Some(Zone::Named(NamedZone::UTC))))
 }
 
 /// A date, a time of day, and perhaps a zone. `before` is the text before the first colon.

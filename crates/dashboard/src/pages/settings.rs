@@ -1,6 +1,6 @@
 //! The reader's time zone, language and theme.
 
-use chrono_tz::{TZ_VARIANTS, Tz};
+use judge_relay_tabular::NamedZone;
 use maud::html;
 
 use crate::context::PageContext;
@@ -15,16 +15,16 @@ const REGIONS: [&str; 9] =
 /// Renders the page. Saving returns to the page in the parameter `back`.
 pub(super) fn page(context: &PageContext) -> Page {
     let current = context.preferences;
-    let is_offered = |zone: &&Tz| {
-        [Tz::UTC, current.zone].contains(zone) || REGIONS.iter().any(|region| zone.name().starts_with(region))
+    let is_offered = |zone: &NamedZone| {
+        [NamedZone::UTC, current.zone].contains(zone) || REGIONS.iter().any(|region| zone.name().starts_with(region))
     };
     let offset = |zone| Preferences { zone, ..current }.offset(context.now);
     let body = html! {
         div.lead { div { h1 { (context.label(L::DisplaySettings)) } p.quiet { (context.label(L::DisplaySettingsHelp)) } } }
         form.sheet.stack.narrow method="get" action="look" {
             label { span { (context.label(L::TimeZone)) } select name="zone" translate="no" {
-                @for zone in TZ_VARIANTS.iter().filter(is_offered) {
-                    option value=(zone.name()) selected[*zone == current.zone] { (zone.name()) @if *zone != Tz::UTC { " (" (offset(*zone)) ")" } }
+                @for zone in NamedZone::all().filter(is_offered) {
+                    option value=(zone.name()) selected[zone == current.zone] { (zone.name()) @if zone != NamedZone::UTC { " (" (offset(zone)) ")" } }
                 }
             } }
             label { span { (context.label(L::DisplayLanguage)) } select name="language" {
