@@ -9,6 +9,7 @@
 //! flag, a restored connection would clear it and hide the fact that the workers are still broken.
 
 pub mod answer;
+mod connections;
 pub mod failed_posts;
 pub mod failures;
 pub mod judge;

@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use super::connections::Connections;
 use super::judge::JudgeKind;
-use super::lost_judgers::{Increase, LostJudgers, REMEMBERED};
+use super::lost_judgers::{LostJudgers, REMEMBERED};
 use super::roster::{Poll, Roster};
 use super::starts::{Starts, Succession};
 use super::{Time, elapsed, is_recent};
@@ -59,9 +60,9 @@ pub struct SystemStatus {
     pub judgers: Vec<Judger>,
     /// Workers that worked recently and no longer do.
     pub lost_judgers: Option<LostJudgers>,
-    /// None for the judger, which never lists a sandbox twice.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    increase: Option<Increase>,
+    /// Empty for the judger, which never lists a sandbox twice.
+    #[serde(skip_serializing_if = "Connections::is_empty")]
+    connections: Connections,
     /// When the judge last held no job at all.
     pub empty_at: Option<Time>,
     pile_since: Option<Time>,
@@ -94,7 +95,11 @@ impl SystemStatus {
         let status: Value = serde_json::from_slice(body).ok()?;
         let task = &status["controller"]["task"];
         let (known, queued) = (count(&task["inDb"])?, count(&task["inQueue"])?);
-        let mut judgers: Vec<Judger> = status["judgers"].as_array()?.iter().filter_map(judger).collect();
+        let is_open = |listed: &&Value| matches!(listed["status"].as_str(), Some("online" | "disabled"));
+        let open: Vec<&Value> = status["judgers"].as_array()?.iter().filter(is_open).collect();
+        let connections = before.connections.after(&open, at);
+        let mut judgers: Vec<Judger> =
+            open.into_iter().filter(|listed| !connections.is_replaced(listed)).map(judger).collect();
         judgers.sort_by(|one, other| one.name.cmp(&other.name));
         let undelivered = known.saturating_sub(queued + judgers.iter().map(|judger| judger.load).sum::<usize>());
         Some(SystemStatus {
@@ -103,7 +108,7 @@ impl SystemStatus {
             callbacks_queued: count(&task["cbQueue"])?,
             undelivered,
             lost_judgers: before.lost_with(&judgers, &[], at),
-            increase: before.increase_with(&judgers, at),
+            connections,
             judgers,
             empty_at: if known == 0 { Some(at) } else { before.empty_at },
             pile_since: before.pile_with(undelivered, at),
@@ -147,7 +152,7 @@ impl SystemStatus {
             callbacks_queued: status.undelivered,
             undelivered: status.undelivered,
             lost_judgers: self.lost_with(&judgers, &status.removed_sandboxes, at),
-            increase: None,
+            connections: Connections::default(),
             judgers,
             empty_at: if is_empty { Some(at) } else { self.empty_at },
             pile_since: self.pile_with(status.undelivered, at),
@@ -194,13 +199,7 @@ impl SystemStatus {
         let remaining: Vec<Judger> = self.judgers.iter().filter(|one| !removed.contains(&one.name)).cloned().collect();
         let lost = self.lost_judgers.map(|lost| lost.without(working(&self.judgers) - working(&remaining)));
         let previous = if is_recent(Some(self.at), REMEMBERED, at) { working(&remaining) } else { 0 };
-        let previous = self.increase.map_or(previous, |increase| previous.min(increase.from));
         LostJudgers::after(lost, previous, working(judgers), at)
-    }
-
-    fn increase_with(&self, judgers: &[Judger], at: Time) -> Option<Increase> {
-        let expected = self.lost_judgers.map_or(working(&self.judgers), |lost| lost.before);
-        Increase::after(self.increase, expected, working(judgers), at)
     }
 
     fn pile_with(&self, undelivered: usize, at: Time) -> Option<Time> {
@@ -290,17 +289,13 @@ fn count(value: &Value) -> Option<usize> {
 }
 
 /// heng-controller passes on unchecked what a worker says of itself.
-fn judger(listed: &Value) -> Option<Judger> {
-    let capacity = match listed["status"].as_str()? {
-        "online" => count(&listed["info"]["maxTaskCount"]).unwrap_or(0),
-        "disabled" => 0,
-        _ => return None,
-    };
+fn judger(listed: &Value) -> Judger {
+    let capacity = count(&listed["info"]["maxTaskCount"]).filter(|_| listed["status"] == "online").unwrap_or(0);
     let name = listed["info"]["name"].as_str().unwrap_or("unnamed");
     let jobs = |field| count(&listed["report"]["judge"][field]).unwrap_or(0);
-    Some(Judger {
+    Judger {
         name: name.chars().filter(|character| !character.is_control()).take(NAME_CHARACTERS_MAX).collect(),
         capacity,
         load: jobs("total").saturating_sub(jobs("finished")),
-    })
+    }
 }
