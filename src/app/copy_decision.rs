@@ -1,4 +1,5 @@
-//! Holds back jobs and webhooks while the database may be a copy: it knows neither this replica's address nor any of its keys.
+//! Holds back jobs and webhooks while the database may be a copy: this replica's address is new to it, and either
+//! all of the replica's keys are new too, or the rows came from another database.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -13,8 +14,8 @@ use judge_relay_store::recovery::copies::decision;
 use crate::actors::Engine;
 
 const ASK_EVERY: Duration = Duration::from_secs(1);
-pub(super) const MAY_BE_COPY: &str = "jobs and webhooks wait: BASE_URL and all callback keys are new to this database, so it may be \
-     a copy. Run `judge-relay database original` or `judge-relay database copy`";
+pub(super) const MAY_BE_COPY: &str = "jobs and webhooks wait: BASE_URL is new, and the database or all callback keys have changed \
+     too, so this may be a copy. Run `judge-relay database original` or `judge-relay database copy`";
 
 /// Call it before the first pass of any actor.
 pub(super) async fn check(engine: &Engine, session: &mut ReadyConnection) -> StoreResult<()> {

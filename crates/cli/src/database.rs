@@ -27,7 +27,7 @@ pub struct Arguments {
 enum Verb {
     /// Declare that this is the real database.
     ///
-    /// Replicas with a new BASE_URL and new callback keys are then allowed to send its jobs and webhooks.
+    /// Replicas that are waiting because their BASE_URL is new are then allowed to send its jobs and webhooks.
     Original,
     /// Declare that this database is a copy.
     ///

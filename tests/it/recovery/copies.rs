@@ -1,5 +1,6 @@
 //! A copy of the database is started beside its original.
 
+use diesel_async::SimpleAsyncConnection;
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_protocol::callback_url::CallbackKeys;
 use judge_relay_store::recovery::copies::decision;
@@ -70,7 +71,7 @@ async fn the_original_continues_its_jobs_and_webhooks_and_cannot_be_declared_a_c
 }
 
 #[tokio::test]
-async fn only_a_new_address_together_with_new_keys_needs_a_decision() {
+async fn in_the_same_database_only_a_new_address_together_with_new_keys_needs_a_decision() {
     let (database, copy) = (TestDatabase::fresh().await, TestDatabase::fresh().await);
     assert!(admits(&database, "one", &[key("k1", 'a')]).await, "the first start");
     assert!(admits(&database, "one", &[key("k2", 'b')]).await, "new keys");
@@ -90,6 +91,61 @@ async fn only_a_new_address_together_with_new_keys_needs_a_decision() {
     assert_eq!(copy.row("select count(*) from consumer_groups").await, "0", "nobody would read them in the copy");
     assert!(admits(&copy, "four", &[key("k1", 'e')]).await);
     assert!(!admits(&copy, "one", &[key("k1", 'a')]).await, "the original's settings are new to the copy");
+}
+
+/// A database that knows the address `one` and the key `a`, and a dump of it in another database.
+async fn original_and_dump() -> (TestDatabase, TestDatabase) {
+    let (original, copy) = (TestDatabase::fresh().await, TestDatabase::fresh().await);
+    assert!(admits(&original, "one", &[key("k1", 'a')]).await);
+    restore_dump(r#"pg_dump "$1""#, &original.stores.database_url, &copy).await;
+    (original, copy)
+}
+
+#[tokio::test]
+async fn in_another_database_a_new_address_needs_a_decision_even_with_known_keys() {
+    let ((original, copy), keys) = (original_and_dump().await, [key("k1", 'a')]);
+    assert!(admits(&original, "two", &keys).await, "a new port");
+    for _ in 0..2 {
+        assert!(!admits(&copy, "two", &keys).await, "a staging system");
+    }
+    assert!(admits(&copy, "one", &keys).await, "a recovery");
+    assert!(admits(&copy, "two", &keys).await, "a new replica after the recovery");
+
+    restore_dump(r#"pg_dump "$1""#, &copy.stores.database_url, &original).await;
+    assert!(!admits(&original, "three", &keys).await, "the former database now holds a copy");
+    assert!(run(&original, &["database", "original"]).status.success());
+    assert!(admits(&original, "three", &keys).await);
+    assert!(admits(&original, "four", &keys).await, "one decision is enough for all replicas");
+}
+
+#[tokio::test]
+async fn an_identity_that_is_hidden_or_was_never_stored_counts_as_unchanged() {
+    let ((_original, copy), keys) = (original_and_dump().await, key("k1", 'a'));
+    let keys = CallbackKeys::parse(&keys).unwrap();
+    let mut connection = copy.pool.get().await.unwrap();
+    copy.execute("grant usage on schema public to pg_monitor; grant all on deployment_marks to pg_monitor").await;
+    connection.batch_execute("set role pg_monitor").await.unwrap();
+    assert!(!decision::would_admit(&mut connection, "two", &keys).await.unwrap(), "any role can read it by default");
+    copy.execute("revoke execute on function pg_control_system from public").await;
+    assert!(decision::would_admit(&mut connection, "two", &keys).await.unwrap());
+    assert!(decision::admit(&mut connection, "two", &keys).await.unwrap());
+
+    connection.batch_execute("reset role").await.unwrap();
+    assert!(!decision::admit(&mut connection, "three", &keys).await.unwrap());
+    copy.execute("delete from deployment_marks where mark like 'identity %'").await;
+    assert!(decision::admit(&mut connection, "three", &keys).await.unwrap(), "the first start after an upgrade");
+}
+
+#[actix::test]
+async fn a_replica_that_keeps_running_through_a_move_records_the_new_database() {
+    let service = TestApp::builder().serve().await;
+    let (database, identity) = (&service.database, "select mark from deployment_marks where mark like 'identity %'");
+    two_watermarks(&database.client).await;
+    let own = database.row(identity).await;
+    database.execute("update deployment_marks set mark = 'identity 1 1' where mark like 'identity %'").await;
+    let loss = "insert into data_losses (id, after_number, lost_from, is_confirmed) values (gen_random_uuid(), 1, now(), false)";
+    database.execute(loss).await;
+    until(&database.client, identity, &own).await;
 }
 
 #[actix::test]
@@ -112,6 +168,8 @@ async fn a_dump_is_refused_the_redis_of_its_running_original_and_gets_it_after_a
     original.terminate();
     original.ended().await;
     restore_dump(r#"pg_dump "$1""#, original.database_url(), &copy).await;
+    // Each service of a test has its own address.
+    assert!(run(&copy, &["database", "original"]).status.success());
     let moved = TestApp::builder().variables(&variables).serve().await;
     moved.submit("one", "// verdict: ac").await;
     until(&copy.client, "select count(verdict) from submissions", "1").await;

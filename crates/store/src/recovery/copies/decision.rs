@@ -18,19 +18,58 @@ fn permit() -> Sql<'static> {
     sql!("current_database() || ' ' || extract(epoch from pg_postmaster_start_time())")
 }
 
+/// The mark of the database itself, unless the server hides it. A failover and a clone of the disk keep it, but loading
+/// a dump into a new database, logical replication and `pg_upgrade` change it.
+async fn identity(connection: &mut AsyncPgConnection) -> StoreResult<Option<String>> {
+    let statement = sql!(
+        "select 'identity ' || system_identifier::text || ' ' || d.oid::text
+         from pg_catalog.pg_control_system(), pg_catalog.pg_database d
+         where d.datname = current_database()"
+    );
+    unless_denied(statement.get_result::<String>(connection).await)
+}
+
+/// Remembers this database in place of the one that its rows came from. Only an accepted replica may call it.
+pub async fn record_identity(connection: &mut AsyncPgConnection) -> StoreResult<()> {
+    let Some(identity) = identity(connection).await? else { return Ok(()) };
+    let statement = sql!(
+        "with former as (delete from deployment_marks where starts_with(mark, 'identity ') and mark <> {identity})
+         insert into deployment_marks (mark) values ({identity}) on conflict do nothing",
+        identity
+    );
+    statement.execute(connection).await?;
+    Ok(())
+}
+
 /// Whether a replica with this address and these keys may send jobs and webhooks. If so, they are known from now on.
 pub async fn admit(connection: &mut AsyncPgConnection, address: &str, keys: &CallbackKeys) -> StoreResult<bool> {
+    let identity = identity(connection).await?;
+    let is_accepted = decide(connection, address, keys, identity).await?;
+    if is_accepted {
+        record_identity(connection).await?;
+    }
+    Ok(is_accepted)
+}
+
+async fn decide(
+    connection: &mut AsyncPgConnection,
+    address: &str,
+    keys: &CallbackKeys,
+    identity: Option<String>,
+) -> StoreResult<bool> {
     // A URL can hold a password.
     let hash: String = Sha256::digest(address).iter().map(|byte| format!("{byte:02x}")).collect();
-    let marks: Vec<String> =
-        keys.fingerprints().map(|key| format!("key {key}")).chain([format!("address {hash}")]).collect();
-    Ok(sql_file!("decision_admit.sql", marks, permit = permit()).get_result(connection).await?)
+    let address = format!("address {hash}");
+    let keys: Vec<String> = keys.fingerprints().map(|key| format!("key {key}")).collect();
+    Ok(sql_file!("decision_admit.sql", address, keys, identity, permit = permit()).get_result(connection).await?)
 }
 
 /// What [`admit`] would answer. Nothing is stored.
 pub async fn would_admit(connection: &mut AsyncPgConnection, address: &str, keys: &CallbackKeys) -> StoreResult<bool> {
+    // If it's hidden, reading it would abort the transaction.
+    let identity = identity(connection).await?;
     connection.batch_execute("begin").await?;
-    let answer = admit(connection, address, keys).await;
+    let answer = decide(connection, address, keys, identity).await;
     connection.batch_execute("rollback").await?;
     answer
 }

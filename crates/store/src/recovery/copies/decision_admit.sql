@@ -1,5 +1,7 @@
--- Returns whether a replica is accepted, and stores its marks if it is. It is accepted if it is the first, if one of its marks is
--- known, or if an operator has left a permit, which it uses up.
+-- Returns whether a replica is accepted, and stores its marks if it is. It is accepted if it is the first, if its address is
+-- known, if one of its keys is known and the database is the same, or if an operator has left a permit, which it uses up.
+--
+-- `identity`: the mark of this database. If it's null, or if none is stored yet, the database counts as the same.
 
 with permit (mark) as (select {permit}),
 
@@ -11,13 +13,17 @@ used as (
 
 decision as (
     select not exists (select 1 from deployment_marks where role is not null)
-        or exists (select 1 from deployment_marks where mark = any({marks}))
+        or exists (select 1 from deployment_marks where mark = {address})
+        or (
+            exists (select 1 from deployment_marks where mark = any({keys}))
+            and not exists (select 1 from deployment_marks where starts_with(mark, 'identity ') and mark <> {identity})
+        )
         or exists (table used) as is_accepted
 ),
 
 stored as (
     insert into deployment_marks (mark, role)
-    select distinct unnest({marks}::text[]), current_user
+    select distinct unnest({keys}::text[] || {address}::text), current_user
     from decision
     where is_accepted
     -- Replicas that start together lock the rows in the same order.
