@@ -42,7 +42,7 @@ enum Verb {
     },
     /// Mark a loss as handled, which removes it from the status and clears its alert.
     Acknowledge {
-        /// The ID of the loss.
+        /// The ID of the loss, or the ID in an `events_missed` or `own_events_expired` notice.
         id: Uuid,
     },
     /// Make all replicas write to an outdated PostgreSQL server. Data that's only on the newer server is lost.

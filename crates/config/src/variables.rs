@@ -393,8 +393,8 @@ const RETENTION: &[Variable] = &[
     optional(
         "JUDGE_RELAY_EVENTS_RESEND_MS",
         "600000",
-        "After Redis loses data, resend events up to this age. The value is limited to 90% of \
-         JUDGE_RELAY_EVENTS_AGE_MS.",
+        "After Redis loses data, resend all events up to this age. Older ones are resent only if a consumer group \
+         still needs them. The value is limited to 90% of JUDGE_RELAY_EVENTS_AGE_MS.",
     ),
     optional(
         "JUDGE_RELAY_KEEP_EVENTS_DAYS",

@@ -112,6 +112,23 @@ impl Memory {
             EventRoom::Batch(free / BATCHES_IN_FREE_MEMORY)
         }
     }
+
+    /// The bytes that old events may take now, given the size of the events that a group still needs and of those that
+    /// could be trimmed. Besides the reserve, live events keep half of the events' space, or half as much as the reserve
+    /// if that's less.
+    pub fn room_to_resend(self, needed_bytes: u64, acknowledged_bytes: u64) -> u64 {
+        match (self, self.free()) {
+            (_, Some(free)) => {
+                let usable = (free + acknowledged_bytes).saturating_sub(self.reserve());
+                let for_live_events = self.reserve().min(usable + needed_bytes) / 2;
+                usable.saturating_sub(for_live_events).min(free / BATCHES_IN_FREE_MEMORY)
+            }
+            (Memory::Hidden { is_full: true }, None) => 0,
+            // Only what the groups have acknowledged is sure to give way when the limit is reached.
+            (Memory::Hidden { is_full: false }, None) => HIDDEN_RESERVE.saturating_sub(needed_bytes),
+            (_, None) => u64::MAX,
+        }
+    }
 }
 
 /// The ID of a stream entry.
@@ -218,6 +235,28 @@ mod tests {
         ] {
             assert_eq!(memory.room_for(stream_mib << 20, can_be_trimmed), expected, "{memory:?}");
         }
+    }
+
+    #[test]
+    fn old_events_leave_room_for_jobs_and_live_events() {
+        for (memory, needed_mib, acknowledged_mib, expected_mib) in [
+            (mib(80, 160), 50, 0, 10),
+            (mib(96, 160), 50, 0, 4),
+            (mib(100, 160), 50, 0, 0),
+            (mib(120, 160), 1, 50, 5),
+            (mib(116, 160), 0, 0, 2),
+            (mib(118, 160), 2, 0, 0),
+            (Memory::Hidden { is_full: false }, 1, 50, 3),
+            (Memory::Hidden { is_full: false }, 4, 50, 0),
+            (Memory::Hidden { is_full: true }, 0, 50, 0),
+        ] {
+            assert_eq!(
+                memory.room_to_resend(needed_mib << 20, acknowledged_mib << 20),
+                expected_mib << 20,
+                "{memory:?}"
+            );
+        }
+        assert_eq!(Memory::Unlimited.room_to_resend(1 << 40, 0), u64::MAX);
     }
 
     #[test]

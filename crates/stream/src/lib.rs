@@ -6,6 +6,7 @@ mod diagnosis;
 mod entry;
 mod erasure;
 mod error;
+mod group_states;
 mod groups;
 mod history;
 mod memory;
@@ -25,6 +26,7 @@ pub use self::diagnosis::Clustering;
 use bytes::Bytes;
 pub use entry::{BufferedFinish, Entry, EventOut, JudgeRequested, SCHEMA_VERSION, Undecodable};
 pub use error::{StreamError, StreamResult};
+pub use group_states::GroupState;
 pub use groups::RestoredGroups;
 use judge_relay_base::dns::DnsFault;
 use judge_relay_base::per_thread::PerThread;
@@ -148,15 +150,21 @@ impl Streams {
         if *destination == Destination::EVENTS {
             return Ok(None);
         }
-        let groups: redis::streams::StreamInfoGroupsReply =
+        // The library's type for this reply rejects all groups if one of them has a negative lag.
+        let groups: Vec<BTreeMap<String, redis::Value>> =
             connection.xinfo_groups(&key).await.map_err(|error| classify(error, &key))?;
-        Ok(if groups.groups.iter().any(|group| group.name == GROUP) { None } else { Some("group") })
+        let ours = redis::Value::BulkString(GROUP.into());
+        Ok(if groups.iter().any(|group| group.get("name") == Some(&ours)) { None } else { Some("group") })
     }
 
     /// Creates a stream and its group, which then reads from the very beginning. Only recovery calls this.
     pub async fn create(&self, destination: &Destination) -> StreamResult<()> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
+        if *destination == Destination::EVENTS {
+            // If the marks have outlived the stream, its groups would look as if they'd been deleted on purpose.
+            connection.del::<_, ()>(self.marks_key(destination)).await.map_err(|error| classify(error, &key))?;
+        }
         let created: Result<(), RedisError> = connection.xgroup_create_mkstream(&key, GROUP, "0").await;
         match created {
             Err(error) if error.code() != Some("BUSYGROUP") => return Err(classify(error, &key)),

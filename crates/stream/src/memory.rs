@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::health::HealthCause;
-use judge_relay_protocol::redis_memory::{EntryId, EventRoom, Memory, Trimmed};
+use judge_relay_protocol::redis_memory::{EventRoom, Memory, Trimmed};
 use redis::AsyncCommands;
-use redis::streams::{StreamInfoGroupsReply, StreamPendingCountReply, StreamRangeReply};
 
 use super::diagnosis::{field, report};
 use super::error::{classify, unless_forbidden};
@@ -83,8 +82,21 @@ impl Streams {
             return Ok(memory.room_for(0, true));
         }
         let key = self.key(stream);
-        let can_be_trimmed = self.groups_at_first_entry(&key).await?.is_empty();
+        let can_be_trimmed = self.groups_at_first_entry(stream).await?.is_empty();
         Ok(memory.room_for(self.estimated_bytes(&key).await?, can_be_trimmed))
+    }
+
+    /// How many old events may be resent now.
+    pub async fn room_to_resend(&self) -> StreamResult<usize> {
+        let length = self.lengths(&[Destination::EVENTS]).await?.iter().sum::<usize>() as u64;
+        let groups = self.users_groups(&Destination::EVENTS).await?;
+        let behind = groups.iter().map(|group| match group.unread {
+            Some(unread) if !group.holds_first_entry => length.min(group.pending + unread),
+            _ => length,
+        });
+        let needed = behind.max().unwrap_or(0);
+        let bytes = self.memory().await?.room_to_resend(needed * ENTRY_BYTES, (length - needed) * ENTRY_BYTES);
+        Ok(usize::try_from(bytes / ENTRY_BYTES).unwrap_or(usize::MAX))
     }
 
     pub(super) fn trimmed_key(&self, stream: &Destination) -> String {
@@ -132,7 +144,7 @@ impl Streams {
         let mut blocking = Vec::new();
         for stream in EVENT_STREAMS.iter().filter(|_| memory.is_short()) {
             let key = self.key(stream);
-            let names = self.groups_at_first_entry(&key).await?;
+            let names = self.groups_at_first_entry(stream).await?;
             if !names.is_empty() && memory.is_filled_by(self.estimated_bytes(&key).await?) {
                 let group = |name| BlockingGroup { stream: stream.clone(), key: key.clone(), name };
                 blocking.extend(names.into_iter().map(group));
@@ -142,21 +154,9 @@ impl Streams {
     }
 
     /// The groups that haven't acknowledged a stream's first entry.
-    async fn groups_at_first_entry(&self, key: &str) -> StreamResult<Vec<String>> {
-        let failed = |error| classify(error, key);
-        let mut connection = self.connection().await?;
-        let entries: StreamRangeReply = connection.xrange_count(key, "-", "+", 1).await.map_err(failed)?;
-        let Some(first) = entries.ids.first().map(|entry| &entry.id) else { return Ok(Vec::new()) };
-        let reply: StreamInfoGroupsReply = connection.xinfo_groups(key).await.map_err(failed)?;
-        let mut names = Vec::new();
-        for group in reply.groups.into_iter().filter(|group| group.name != GROUP) {
-            let pending: StreamPendingCountReply =
-                connection.xpending_count(key, &group.name, first, first, 1).await.map_err(failed)?;
-            if !pending.ids.is_empty() || EntryId::parse(&group.last_delivered_id) < EntryId::parse(first) {
-                names.push(group.name);
-            }
-        }
-        Ok(names)
+    async fn groups_at_first_entry(&self, stream: &Destination) -> StreamResult<Vec<String>> {
+        let groups = self.users_groups(stream).await?.into_iter().filter(|group| group.holds_first_entry);
+        Ok(groups.map(|group| String::from_utf8_lossy(&group.name).into_owned()).collect())
     }
 
     async fn estimated_bytes(&self, key: &str) -> StreamResult<u64> {

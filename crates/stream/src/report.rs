@@ -1,16 +1,21 @@
 //! Read-only reports on the streams: length, consumers and lag.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::consumer_lag::ConsumerLag;
-use redis::AsyncCommands;
-use redis::streams::{
-    StreamInfoConsumersReply, StreamInfoGroup, StreamInfoGroupsReply, StreamPendingReply, StreamRangeReply,
-};
+use judge_relay_protocol::redis_memory::EntryId;
+use redis::streams::StreamRangeReply;
+use redis::{AsyncCommands, FromRedisValue, Value};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::error::classify;
-use super::{Connection, EVENT_STREAMS, StreamResult, Streams};
+use super::{EVENT_STREAMS, GroupState, StreamResult, Streams};
+
+/// A report counts up to this many of a group's unread entries itself. An own event can have 64 KiB.
+const COUNTED_MAX: usize = 100;
 
 /// One stream.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
@@ -38,7 +43,7 @@ pub struct GroupReport {
     pub name: String,
     /// The number of entries that have been read but not acknowledged.
     pub pending: u64,
-    /// The number of entries that the group hasn't read yet. Null if Redis doesn't know.
+    /// The number of entries in the stream that the group hasn't read yet, or null if that's unknown.
     pub lag: Option<u64>,
     /// The age in seconds of the oldest entry that the group hasn't read yet, or null if it has read them all. A
     /// consumer of `events` loses events when this age reaches `JUDGE_RELAY_EVENTS_AGE_MS`.
@@ -65,30 +70,17 @@ impl Streams {
     pub async fn group_lags(&self) -> StreamResult<Vec<ConsumerLag>> {
         let mut lags = Vec::new();
         for destination in EVENT_STREAMS {
-            let key = self.key(destination);
-            let failed = |error| classify(error, &key);
-            let now_ms = self.now_ms().await?;
-            let mut connection = self.connection().await?;
-            if !connection.exists::<_, bool>(&key).await.map_err(failed)? {
-                continue;
-            }
-            let reply: StreamInfoGroupsReply = connection.xinfo_groups(&key).await.map_err(failed)?;
-            for group in reply.groups.into_iter().filter(|group| group.name != super::GROUP) {
-                let oldest = match connection.xpending(&key, &group.name).await.map_err(failed)? {
-                    StreamPendingReply::Data(pending) => pending.start_id,
-                    _ => format!("({}", group.last_delivered_id),
-                };
-                let seconds = age_of_first(&mut connection, &key, &oldest, now_ms).await?;
-                // Redis cannot count for a group that was placed in the middle of the stream.
-                let events = (group.pending + group.lag.unwrap_or(0)).max(seconds.is_some().into());
-                lags.push(ConsumerLag {
+            lags.extend(self.users_groups(destination).await?.into_iter().map(|group| {
+                // If the number isn't known, there's at least one unread entry.
+                let events = group.unacknowledged_age.map_or(0, |_| group.pending + group.unread.unwrap_or(1));
+                ConsumerLag {
                     kind: "group".to_owned(),
                     tenant: String::new(),
-                    name: format!("{destination}/{}", group.name),
+                    name: format!("{destination}/{}", String::from_utf8_lossy(&group.name)),
                     events: events.try_into().unwrap_or(i64::MAX),
-                    seconds: seconds.unwrap_or_default(),
-                });
-            }
+                    seconds: group.unacknowledged_age.unwrap_or_default().as_secs_f64(),
+                }
+            }));
         }
         Ok(lags)
     }
@@ -96,58 +88,43 @@ impl Streams {
     /// Reports on a stream and its consumers.
     pub async fn report(&self, destination: &Destination) -> StreamResult<StreamReport> {
         let key = self.key(destination);
+        let failed = |error| classify(error, &key);
+        let mut groups = Vec::new();
+        for group in self.groups_counting(destination, COUNTED_MAX).await? {
+            groups.extend(self.group_report(&key, group).await?);
+        }
         let now_ms = self.now_ms().await?;
         let mut connection = self.connection().await?;
-        let name = destination.to_string();
-        let exists: bool = connection.exists(&key).await.map_err(|error| classify(error, &key))?;
-        if !exists {
-            return Ok(StreamReport { name, key, exists, length: 0, oldest_seconds: None, groups: Vec::new() });
-        }
-        let length: u64 = connection.xlen(&key).await.map_err(|error| classify(error, &key))?;
-        let oldest_seconds = age_of_first(&mut connection, &key, "-", now_ms).await?;
-        let reply: StreamInfoGroupsReply =
-            connection.xinfo_groups(&key).await.map_err(|error| classify(error, &key))?;
-        let mut groups = Vec::with_capacity(reply.groups.len());
-        for group in reply.groups {
-            groups.push(group_report(&mut connection, &key, group, now_ms).await?);
-        }
-        Ok(StreamReport { name, key, exists, length, oldest_seconds, groups })
+        let exists = connection.exists(&key).await.map_err(failed)?;
+        let length = connection.xlen(&key).await.map_err(failed)?;
+        let first: StreamRangeReply = connection.xrange_count(&key, "-", "+", 1).await.map_err(failed)?;
+        let first = first.ids.first().and_then(|entry| EntryId::parse(&entry.id));
+        let oldest_seconds = first.map(|id| now_ms.saturating_sub(id.ms) as f64 / 1000.0);
+        Ok(StreamReport { name: destination.to_string(), key, exists, length, oldest_seconds, groups })
     }
-}
 
-async fn group_report(
-    connection: &mut Connection<'_>,
-    key: &str,
-    group: StreamInfoGroup,
-    now_ms: u64,
-) -> StreamResult<GroupReport> {
-    let consumers: StreamInfoConsumersReply =
-        connection.xinfo_consumers(key, &group.name).await.map_err(|error| classify(error, key))?;
-    let consumer = |consumer: redis::streams::StreamInfoConsumer| ConsumerReport {
-        name: consumer.name,
-        pending: consumer.pending as u64,
-        idle_seconds: consumer.idle as f64 / 1000.0,
-    };
-    let unread = format!("({}", group.last_delivered_id);
-    Ok(GroupReport {
-        behind_seconds: age_of_first(connection, key, &unread, now_ms).await?,
-        name: group.name,
-        pending: group.pending as u64,
-        lag: group.lag.map(|lag| lag as u64),
-        last_delivered_id: group.last_delivered_id,
-        consumers: consumers.consumers.into_iter().map(consumer).collect(),
-    })
-}
-
-/// Seconds since the first entry from `start` on was appended, by Redis's clock.
-async fn age_of_first(
-    connection: &mut Connection<'_>,
-    key: &str,
-    start: &str,
-    now_ms: u64,
-) -> StreamResult<Option<f64>> {
-    let first: StreamRangeReply =
-        connection.xrange_count(key, start, "+", 1).await.map_err(|error| classify(error, key))?;
-    let at: Option<u64> = first.ids.first().and_then(|entry| entry.id.split('-').next()?.parse().ok());
-    Ok(at.map(|at| now_ms.saturating_sub(at) as f64 / 1000.0))
+    /// Returns nothing if the group has just been deleted.
+    async fn group_report(&self, key: &str, group: GroupState) -> StreamResult<Option<GroupReport>> {
+        let consumers: Vec<BTreeMap<String, Value>> =
+            match self.connection().await?.xinfo_consumers(key, &group.name).await {
+                Err(error) if error.code() == Some("NOGROUP") => return Ok(None),
+                reply => reply.map_err(|error| classify(error, key))?,
+            };
+        let consumer = |fields: &BTreeMap<String, Value>| {
+            let number = |name| u64::from_redis_value_ref(fields.get(name)?).ok();
+            Some(ConsumerReport {
+                name: String::from_utf8_lossy(&Vec::from_redis_value_ref(fields.get("name")?).ok()?).into_owned(),
+                pending: number("pending")?,
+                idle_seconds: number("idle").unwrap_or(0) as f64 / 1000.0,
+            })
+        };
+        Ok(Some(GroupReport {
+            name: String::from_utf8_lossy(&group.name).into_owned(),
+            pending: group.pending,
+            lag: group.unread,
+            behind_seconds: group.unread_age.as_ref().map(Duration::as_secs_f64),
+            last_delivered_id: group.last_delivered_id,
+            consumers: consumers.iter().filter_map(consumer).collect(),
+        }))
+    }
 }

@@ -7,7 +7,7 @@ use redis::aio::MultiplexedConnection;
 use redis::{RedisResult, Script};
 
 /// Every script.
-static ALL: [&LazyLock<Script>; 13] = [
+static ALL: [&LazyLock<Script>; 14] = [
     &APPEND,
     &APPEND_OWN,
     &ACK,
@@ -18,6 +18,7 @@ static ALL: [&LazyLock<Script>; 13] = [
     &TRIM,
     &TRIM_EARLY,
     &RESTORE_GROUPS,
+    &GROUPS,
     &ADOPT,
     &UNTRIMMED,
     &REPLACE,
@@ -236,7 +237,7 @@ for _, row in ipairs(has_stream and call('XINFO', 'GROUPS', KEYS[1]) or {}) do
   end
 end
 for i = 2, #ARGV do
-  if not is_marked(ARGV[i]) then
+  if not has_stream or not is_marked(ARGV[i]) then
     if has_stream then
       call('XGROUP', 'CREATE', KEYS[1], ARGV[i], 0)
       call('HSET', KEYS[2], ARGV[i], 1)
@@ -246,6 +247,43 @@ for i = 2, #ARGV do
   end
 end
 return {all, recreated}
+",
+    )
+});
+
+/// Returns a row for each group of a stream. KEYS: the stream, and a hash with the surplus of each group's `lag`. ARGV:
+/// the most unread entries to count.
+///
+/// Redis's `lag` keeps including the entries that expired before the group read them, and a consumer can set it to
+/// anything. So whenever the true number is cheap to get, the script notes the difference and subtracts it later.
+pub(super) static GROUPS: LazyLock<Script> = LazyLock::new(|| {
+    script(
+        r"
+local key, rows = KEYS[1], {}
+if call('EXISTS', key) == 0 then return rows end
+local now, length, first = call('TIME'), call('XLEN', key), call('XRANGE', key, '-', '+', 'COUNT', 1)[1]
+local function age(entry)
+  return entry and math.max(now[1] * 1000 + math.floor(now[2] / 1000) - string.match(entry[1], '^%d+'), 0) or false
+end
+for _, row in ipairs(call('XINFO', 'GROUPS', key)) do
+  local group = {}
+  for i = 1, #row, 2 do group[row[i]] = row[i + 1] end
+  local name, last, lag = group['name'], group['last-delivered-id'], group['lag']
+  -- This fails for the highest possible ID, after which there's nothing to read.
+  local entries = try_call('XRANGE', key, '(' .. last, '+', 'COUNT', ARGV[1])
+  local oldest = first and call('XPENDING', key, name, first[1], '+', 1)[1] or entries[1]
+  local unread = #entries < tonumber(ARGV[1]) and #entries or entries[1][1] == first[1] and length
+  local surplus = tonumber(call('HMGET', KEYS[2], name)[1] or 0)
+  if lag and unread and lag - unread ~= surplus then
+    -- A full or read-only Redis refuses this, but must still be reported on.
+    try_call('HSET', KEYS[2], name, lag - unread)
+  elseif lag and not unread and lag - surplus >= #entries and lag - surplus < length then
+    unread = lag - surplus
+  end
+  local holds_first = oldest and oldest[1] == first[1] and 1 or 0
+  rows[#rows + 1] = {name, group['pending'], unread, last, age(entries[1]), age(oldest), holds_first}
+end
+return rows
 ",
     )
 });

@@ -2,7 +2,8 @@
 //!
 //! Boundary: a batch of a site's own events may or may not have reached Redis.
 //! Takes: the events after the cursor that Redis stores beside the stream, as far as Redis has room for them.
-//! Leaves: their entries and the new cursor, in one script call.
+//! Leaves: their entries and the new cursor, in one script call. PostgreSQL gets a copy of the position, so that
+//! retention can count the events that expire while they wait.
 //! If it dies here: any replica can continue from the cursor in Redis, because one script both appends the events and
 //! moves the cursor. If Redis loses entries, the cursor goes back with them.
 //! Poison: none; invalid events are quarantined before the log.
@@ -47,10 +48,15 @@ impl Periodic for OwnEventPublisher {
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
     let (limit, age) = (engine.config.own_stream_bytes, engine.config.pace.events_age);
     if limit == 0 {
+        own_events::note_copied(&engine.pool, None).await?;
         return Ok(Progress::Idle);
     }
     let cursor = engine.streams.own_cursor().await?;
     let first = own_events::logged(&engine.pool, cursor, age, 1).await?.pop();
+    let copied_through = first.as_ref().map(|first| first.cursor().position - 1).or(cursor.map(|last| last.position));
+    if copied_through.is_some() {
+        own_events::note_copied(&engine.pool, copied_through).await?;
+    }
     // Judging needs the same Redis.
     let is_full = first.is_some() && engine.streams.own_bytes().await? >= limit;
     METRICS.own_stream_full.set(is_full.into());

@@ -112,6 +112,12 @@ fn a_group_survives_the_restart_of_a_small_redis() {
 
 #[test]
 #[ignore = "slow"]
+fn a_group_that_is_far_behind_survives_the_flush_of_a_small_redis() {
+    short("small-redis", "far-behind", 2_500);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_single_submission_recovers_from_unreachable() {
     short("recovery", "unreachable", 1);
 }

@@ -22,19 +22,19 @@ use crate::harness::database::TestDatabase;
 use crate::harness::seed::new_submission;
 use crate::harness::stores::{connect_redis, documented_acl};
 
-const EVENTS: &str = "{judge-relay}:events";
+pub(super) const EVENTS: &str = "{judge-relay}:events";
 const OWN_EVENTS: &str = "{judge-relay}:own-events";
 
 /// A replica without loops, whose Redis user has only the manual's permissions.
-struct Site {
-    engine: Arc<Engine>,
-    database: TestDatabase,
+pub(super) struct Site {
+    pub engine: Arc<Engine>,
+    pub database: TestDatabase,
     admin: MultiplexedConnection,
     _redis: PrivateRedis,
 }
 
 impl Site {
-    async fn start() -> Site {
+    pub async fn start() -> Site {
         Site::with_acl(documented_acl()).await
     }
 
@@ -48,7 +48,7 @@ impl Site {
         Site { engine, database, admin: connect_redis(&redis.url()).await.unwrap(), _redis: redis }
     }
 
-    async fn run<T: FromRedisValue>(&self, command: &str) -> T {
+    pub async fn run<T: FromRedisValue>(&self, command: &str) -> T {
         let words: Vec<&str> = command.split(' ').collect();
         redis::cmd(words[0]).arg(&words[1..]).query_async(&mut self.admin.clone()).await.unwrap()
     }
@@ -63,13 +63,13 @@ impl Site {
     }
 
     /// Sets the limit so that this percentage of it is in use.
-    async fn fill_to(&self, percent: u64) {
+    pub async fn fill_to(&self, percent: u64) {
         let used: u64 = self.run::<InfoDict>("INFO memory").await.get("used_memory").unwrap();
         self.run::<()>(&format!("CONFIG SET maxmemory {}", used * 100 / percent)).await;
     }
 
     /// Returns how many entries are left in `events` and `own-events`.
-    async fn trim(&self) -> [usize; 2] {
+    pub async fn trim(&self) -> [usize; 2] {
         while event_trimmer::pass(&self.engine).await.unwrap() == Progress::More {}
         [self.run(&format!("XLEN {EVENTS}")).await, self.run(&format!("XLEN {OWN_EVENTS}")).await]
     }
@@ -86,7 +86,7 @@ impl Site {
         self.notices().await.iter().map(|notice| notice.code.as_str()).collect()
     }
 
-    async fn publish_verdict(&self, key: &str) -> usize {
+    pub async fn publish_verdict(&self, key: &str) -> usize {
         self.database.judged(new_submission(key), "Accepted").await;
         publish_events(&self.database, &self.engine).await
     }
@@ -118,7 +118,7 @@ impl Site {
     }
 
     /// Each group of a stream, with the last entry that it has read.
-    async fn groups(&self, key: &str) -> Vec<String> {
+    pub async fn groups(&self, key: &str) -> Vec<String> {
         let reply: StreamInfoGroupsReply = self.run(&format!("XINFO GROUPS {key}")).await;
         reply.groups.iter().map(|group| format!("{} {}", group.name, group.last_delivered_id)).collect()
     }

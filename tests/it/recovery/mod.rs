@@ -5,6 +5,7 @@ mod copies;
 mod data_loss;
 mod diagnosis;
 mod full_redis;
+mod groups_behind;
 mod interleaving;
 mod manual_redis_changes;
 mod metrics;
@@ -21,8 +22,10 @@ use std::sync::Arc;
 use judge_relay::actors::delivery::stream_publisher;
 use judge_relay::actors::{Engine, PublishBatch};
 use judge_relay_lab::variables::variables_for;
+use judge_relay_operations::reports::status::{Facts, Notice};
 use judge_relay_protocol::Destination;
 use judge_relay_store::delivery::outbox;
+use judge_relay_store::operator::dead_letters::TenantScope;
 use redis::FromRedisValue;
 use redis::streams::StreamRangeReply;
 
@@ -55,6 +58,14 @@ async fn events_in_stream(engine: &Engine) -> Vec<String> {
 
 async fn events_in_table(database: &TestDatabase) -> Vec<String> {
     database.rows("select event_id from outbox_events where destination = 'events' order by 1").await
+}
+
+/// The status's notices about events that consumers haven't received.
+pub async fn stored_notices(database: &TestDatabase) -> Vec<Notice> {
+    let whose = TenantScope { tenant: "default", include_unowned: true };
+    let mut notices = Facts::read(&database.pool, whose, Some(0.0)).await.unwrap().problems();
+    notices.retain(|notice| ["resend_waiting", "events_missed", "own_events_expired"].contains(&notice.code.as_str()));
+    notices
 }
 
 /// Has this replica publish all waiting events; returns how many it published.

@@ -88,7 +88,7 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
             "它们与主库同时可写超过一分钟，因此不会故障切换到这些服务器。请将其重新设为备库。如果主库已无法恢复，请运行 {}；仅存于主库的数据将会丢失。",
         ],
         OriginalOrCopy => [
-            "{} 上的评测任务和 Webhook 正在等待：此数据库未见过 `BASE_URL` 和任何回调密钥，它可能是一份拷贝",
+            "{} 上的评测任务和 Webhook 正在等待：`BASE_URL` 是新的，且数据库或全部回调密钥也已更换，此数据库可能是一份拷贝",
             "若这是正式数据库，请运行 `judge-relay database original`。若是拷贝，请运行 `judge-relay database copy`，它会停用其 Webhook 端点并取消未完成的提交。",
         ],
         DatabaseRights => [
@@ -261,6 +261,22 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         EventsTrimmed => [
             "为了不超出 Redis 的内存上限，流 {} 中的事件目前只保留 {}",
             "消费组不会漏掉任何事件。如需保留更久，请提高 maxmemory。",
+        ],
+        ResendWaiting => [
+            "Redis 没有空间把丢失的 {} 至 {} 的事件重发给消费组 {}",
+            "各消费组确认流中现有的事件后，重发会继续。请让每个组的消费者读取并确认事件，删除无人使用的组，或提高 maxmemory。",
+        ],
+        EventsMissed => [
+            "Redis 丢失了数据，{} 至 {} 的事件已过旧，无法重发给消费组 {}",
+            "请为每个租户运行 {} 重放这些事件。如果其历史记录已过期，请改用 `GET /v1/submissions` 获取评测结果。之后请运行 {}。",
+        ],
+        OwnEventsExpired => [
+            "{} 至 {} 的自有事件在等待写入流 own-events 时已过期；跳过的事件：{}",
+            "请为该流腾出空间；如果无人读取，请将 `JUDGE_RELAY_OWN_STREAM_BYTES` 设为 0。请为每个租户运行 {} 重放这些事件，之后运行 {}。",
+        ],
+        StatusUnknown => [
+            "未能及时读取状态，可能存在未列出的问题",
+            "请重试请求。如果一直如此，请检查 PostgreSQL 是否过载，或运行 `judge-relay status`。",
         ],
         TokenExpiring => [
             "客户端令牌 {} 正在使用，将于 {} 过期",

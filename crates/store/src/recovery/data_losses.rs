@@ -160,7 +160,7 @@ pub async fn missing(
     rows.pop().map(|text| decoded(&text)).transpose()
 }
 
-/// Marks a loss as handled. False: there is no such loss.
+/// Marks a loss as handled, or forgets a row of `missed_events`. False: there is no such loss.
 pub async fn acknowledge(pool: &Pool, loss: Uuid, actor: &str) -> StoreResult<bool> {
     let target = loss.to_string();
     let action = Action {
@@ -178,7 +178,8 @@ pub async fn acknowledge(pool: &Pool, loss: Uuid, actor: &str) -> StoreResult<bo
                  where id = {loss} and is_confirmed",
                 loss
             );
-            let exists = statement.execute(connection).await? > 0;
+            let of_events = sql!("delete from missed_events where id = {loss}", loss);
+            let exists = statement.execute(connection).await? + of_events.execute(connection).await? > 0;
             if exists {
                 audit::record(connection, &action).await?;
             }

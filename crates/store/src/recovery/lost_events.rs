@@ -90,6 +90,20 @@ pub async fn requeue(pool: &Pool, lost: &[&PublishedEvent]) -> StoreResult<usize
     Ok(due)
 }
 
+/// How many resent events are waiting in the outbox, up to `limit`.
+pub async fn waiting(pool: &Pool, limit: i32) -> StoreResult<usize> {
+    let statement = sql!(
+        "select count(*) from (
+             select from outbox_events
+             where destination = 'events' and fair_tag > 0
+                 and published_at is null and superseded_at is null and quarantined_at is null
+             limit {limit}
+         ) resent",
+        limit
+    );
+    Ok(statement.get_result::<i64>(&mut pool.get().await?).await? as usize)
+}
+
 /// Records that all events before `until` were compared. Those younger than `age` will be compared again, because
 /// publications can commit out of order.
 pub async fn advance_mark(pool: &Pool, until: DateTime<Utc>, age: Duration) -> StoreResult<()> {

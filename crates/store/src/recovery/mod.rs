@@ -5,6 +5,7 @@
 //! |---|---|---|
 //! | Redis | a stream or its consumer group | [`stream_losses`] |
 //! | Redis | the users' consumer groups | [`consumer_groups`] |
+//! | Redis | old events that a group hadn't acknowledged | [`group_positions`] tracks, [`missed_events`] reports |
 //! | Redis | recent writes, in a restart or failover | [`redis_history`] |
 //! | Redis | published intents and events | [`lost_intents`], [`lost_events`] |
 //! | the controller | jobs | [`lost_jobs`] |
@@ -14,8 +15,8 @@
 //! [`crash_suspects`] finds a job that crashes the judger, [`copies`] tells a copy of the database from the original,
 //! and [`reconciliation`] checks by counting that no submission is missing.
 //!
-//! Tables: `stream_marks`, `stream_losses`, `consumer_groups`, `watermarks`, `data_losses`, `missing_submissions`,
-//! `deployment_marks`, `crash_suspects`, `ledger`, `ledger_moves`.
+//! Tables: `stream_marks`, `stream_losses`, `consumer_groups`, `missed_events`, `watermarks`, `data_losses`,
+//! `missing_submissions`, `deployment_marks`, `crash_suspects`, `ledger`, `ledger_moves`.
 //!
 //! Invariants:
 //!
@@ -26,10 +27,12 @@ pub mod consumer_groups;
 pub mod copies;
 pub mod crash_suspects;
 pub mod data_losses;
+pub mod group_positions;
 pub mod lost_events;
 pub mod lost_intents;
 pub mod lost_jobs;
 pub mod lost_results;
+pub mod missed_events;
 pub mod orphans;
 pub mod reconciliation;
 pub mod redis_history;

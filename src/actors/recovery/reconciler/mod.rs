@@ -11,7 +11,7 @@
 //!
 //! Reconciler never sends anything itself. It only makes outbox rows due, which it does in these cases:
 //!
-//! * Redis has lost a stream or an entry.
+//! * Redis has lost a stream or an entry. To know how far back to go, Reconciler keeps each consumer group's position.
 //! * A replica died while it was sending an attempt.
 //! * The judge has lost a job.
 //! * The language or test data that a deferred job needs is available again.
@@ -27,6 +27,7 @@ mod buffered;
 mod deadlines;
 mod deferred;
 mod events;
+mod groups;
 mod orphaned;
 mod outbox;
 
@@ -38,6 +39,7 @@ use judge_relay_protocol::Destination;
 use judge_relay_store::StoreError;
 use judge_relay_store::delivery::lanes;
 use judge_relay_store::delivery::outbox::Scan;
+use judge_relay_store::recovery::group_positions;
 use judge_relay_store::recovery::lost_intents::{self, PublishedIntent};
 use judge_relay_store::recovery::stream_losses::{self, Loss};
 use judge_relay_supervision::Progress;
@@ -163,6 +165,8 @@ async fn restore_streams(engine: &Engine, outbox_scan: &mut Scan) -> anyhow::Res
         // On a replaced master, everything that other replicas publish would look lost. They do the repairs.
         return Ok(1);
     }
+    let known = group_positions::list(&engine.pool).await?;
+    let moved = groups::moved(engine, &known).await;
     // The lanes last: nothing is judged before its result and its event have a stream.
     for destination in [Destination::RESULTS, Destination::EVENTS].iter().chain(&lanes) {
         note(destination.as_str(), create_if_missing(engine, destination).await);
@@ -171,6 +175,10 @@ async fn restore_streams(engine: &Engine, outbox_scan: &mut Scan) -> anyhow::Res
     for loss in stream_losses::open(&engine.pool).await? {
         count += 1;
         note(&loss.stream, repair(engine, &loss, history).await);
+    }
+    if known.iter().any(|group| group.awaits_resend) {
+        let resent = groups::resend(engine, history).await;
+        note(Destination::EVENTS.as_str(), resent.map(|has_room| count += usize::from(has_room)));
     }
     for destination in &lanes {
         match look_up(engine, destination, TRANSIT_TIME).await {
@@ -185,7 +193,9 @@ async fn restore_streams(engine: &Engine, outbox_scan: &mut Scan) -> anyhow::Res
     }
     note("of an attempt", orphaned::rescue(engine).await.map(|orphaned| count += orphaned));
     outbox::rescan(engine, &lanes, outbox_scan).await;
-    failure.map_or(Ok(count), Err)
+    failure.map_or(Ok(()), Err)?;
+    groups::store(engine, &moved?, history).await?;
+    Ok(count)
 }
 
 /// Records the loss first and creates the stream last, so a crash in between leaves it missing. Lost events are
@@ -210,6 +220,7 @@ async fn create_if_missing(engine: &Engine, destination: &Destination) -> anyhow
 async fn repair(engine: &Engine, loss: &Loss, history: Option<&str>) -> anyhow::Result<()> {
     let destination = Destination::named(&loss.stream);
     if destination == Destination::EVENTS {
+        groups::note_loss(engine, loss).await?;
         return events::compare(engine, loss, history).await;
     }
     // Everything published before the stream went missing is lost, so there is no need to wait for rows in flight.

@@ -3,13 +3,14 @@
 use judge_relay::actors::events::{event_log_writer, own_event_publisher};
 use judge_relay::actors::upkeep::retention_sweeper;
 use judge_relay_protocol::Destination;
-use judge_relay_store::events::own_events;
+use judge_relay_store::events::{event_log, own_events};
 use redis::AsyncCommands;
 
 use super::{deliver, delivered, entries, events};
 use crate::harness::app::TestApp;
 use crate::harness::database::{connect, rows};
 use crate::harness::engine::PATIENCE;
+use crate::recovery::stored_notices;
 
 #[actix::test]
 async fn an_entry_has_the_exact_payload_and_the_other_stream_stays_empty() {
@@ -98,6 +99,30 @@ async fn events_wait_in_the_log_while_the_stream_is_full() {
 }
 
 #[actix::test]
+async fn events_that_expire_while_they_wait_are_counted_and_the_others_survive_a_flush() {
+    let relay = &TestApp::builder().variable("JUDGE_RELAY_OWN_STREAM_BYTES", "50000").by_hand().await;
+    let expire_through = async |position: i64| {
+        let age = format!(
+            "update event_log set logged_at = now() - interval '1 day' * case when position <= {position} then 15 else 13 end"
+        );
+        relay.database.execute(&age).await;
+        event_log_writer::sweep(relay.engine()).await.unwrap();
+        stored_notices(&relay.database).await
+    };
+    relay.database.execute("select publish('order', 'big', 'T', jsonb_build_object('a', repeat('x', 60000)))").await;
+    assert_eq!(delivered(relay).await, "big1");
+    relay.database.execute(&(events("a", 4) + "select forward_own_events(9); select append_event_log(9, false)")).await;
+    own_event_publisher::pass(relay.engine()).await.unwrap_err();
+    assert_eq!(expire_through(1).await, [], "that event is in the stream");
+    expire_through(2).await;
+    let [notice] = &expire_through(4).await[..] else { panic!("not one notice") };
+    assert_eq!((notice.code.as_str(), notice.urgent), ("own_events_expired", true));
+    assert!(notice.text.ends_with("events skipped: 3"), "{}", notice.text);
+    relay.flush_redis().await;
+    assert_eq!(delivered(relay).await, "a4");
+}
+
+#[actix::test]
 async fn the_log_needs_neither_the_stream_nor_the_table_of_own_events() {
     let relay = &TestApp::builder().variable("JUDGE_RELAY_OWN_STREAM_BYTES", "0").by_hand().await;
     relay.database.execute(&events("a", 1)).await;
@@ -106,4 +131,7 @@ async fn the_log_needs_neither_the_stream_nor_the_table_of_own_events() {
     relay.database.execute("begin; lock own_events").await;
     event_log_writer::pass(relay.engine(), false).await.unwrap();
     assert_eq!(relay.database.row("select count(*) from event_log").await, "2");
+    relay.database.execute("commit").await;
+    event_log::expire_through(&relay.database.pool, i64::MAX).await.unwrap();
+    assert_eq!(stored_notices(&relay.database).await, [], "no event was waiting for the stream");
 }

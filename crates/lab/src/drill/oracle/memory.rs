@@ -28,6 +28,10 @@ impl MemoryMeter {
         Ok(limit)
     }
 
+    pub async fn flush(&mut self) -> anyhow::Result<()> {
+        Ok(self.0.flushall().await?)
+    }
+
     pub async fn create_group(&mut self, key: &str, group: &str) -> anyhow::Result<()> {
         Ok(self.0.xgroup_create(key, group, "0").await?)
     }

@@ -188,13 +188,14 @@ pub(super) const RECOVERY: Drill = drill(
 pub(super) const SMALL_REDIS: Drill = drill(
     "small-redis",
     "Redis's memory limit",
-    "Redis has room for only some of the events. Nobody reads them, a consumer group stops reading, or Redis restarts \
-     without its data. Judging must continue, and no group may miss an event.",
+    "Redis has room for only some of the events. Nobody reads them, a consumer group stops reading, Redis restarts \
+     without its data, or it's emptied while a group is far behind. Judging must continue, and no group may miss an event.",
     20_000,
     &[
         variant("unread-events", 16, Scenario::SmallRedis(Consumers::None)),
         variant("unread-group", 16, Scenario::SmallRedis(Consumers::Away)),
         variant("empty-restart", 16, Scenario::SmallRedis(Consumers::AwayDuringRestart)),
+        variant("far-behind", 16, Scenario::SmallRedis(Consumers::BehindDuringFlush)),
     ],
 );
 
@@ -292,7 +293,7 @@ fn plan(variant: &Variant, is_short: bool) -> Plan {
         // The full form shows that new submissions do not wait until the old jobs count as lost.
         Scenario::Lost(_) if is_short => quick_losses.to_vec(),
         Scenario::Recovery(_) => quick_losses.to_vec(),
-        Scenario::SmallRedis(_) => vec![("JUDGE_RELAY_DEDUP_TTL_MS", small_redis::DEDUP_TTL_MS)],
+        Scenario::SmallRedis(_) => small_redis::VARIABLES.to_vec(),
         Scenario::Priority(_) | Scenario::Slow(_) | Scenario::Lost(_) | Scenario::UserChange(_) => Vec::new(),
     };
     if variant.has_observer_key {

@@ -9,7 +9,10 @@ use crate::drill::oracle::memory::MemoryMeter;
 use crate::drill::oracle::status::notices;
 
 /// Just above the lease, which is the lower limit.
-pub(super) const DEDUP_TTL_MS: &str = "11000";
+const DEDUP_TTL_MS: &str = "11000";
+/// With so short a time for recent events, a group is soon far behind.
+pub(super) const VARIABLES: [(&str, &str); 2] =
+    [("JUDGE_RELAY_DEDUP_TTL_MS", DEDUP_TTL_MS), ("JUDGE_RELAY_EVENTS_RESEND_MS", "5000")];
 /// The verdicts whose size is measured before Redis gets its limit.
 const SAMPLE: usize = 200;
 /// With less room, the buffers of Redis's connections would matter more than the events.
@@ -29,6 +32,8 @@ pub(super) enum Consumers {
     Away,
     /// The same, and Redis restarts without its data first.
     AwayDuringRestart,
+    /// The consumer is away, and Redis is emptied once it's full of the group's events.
+    BehindDuringFlush,
 }
 
 pub(super) async fn play(context: &Context<'_>, consumers: Consumers) -> anyhow::Result<()> {
@@ -65,10 +70,17 @@ pub(super) async fn play(context: &Context<'_>, consumers: Consumers) -> anyhow:
     }
     record.figure("times that the events would have filled Redis", count as f64 / capacity as f64, "");
 
+    if consumers == Consumers::BehindDuringFlush {
+        record.fault("Redis is emptied").await?;
+        redis.flush().await?;
+        until_notice(context, "resend_waiting", &format!("events/{AWAY}")).await?;
+    } else if consumers != Consumers::None {
+        until_notice(context, "group_fills_redis", &format!("events/{AWAY}")).await?;
+    }
     if consumers != Consumers::None {
         catch_up(context, &mut redis, SAMPLE + count).await?;
     }
-    if consumers != Consumers::AwayDuringRestart {
+    if matches!(consumers, Consumers::None | Consumers::Away) {
         check_published_once(context, &mut redis, SAMPLE + count).await?;
     }
     until_notice(context, "events_trimmed", "events").await?;
@@ -103,9 +115,8 @@ async fn restart_empty(context: &Context<'_>, mut redis: MemoryMeter) -> anyhow:
     Ok(redis)
 }
 
-/// The status must name the group, and the feed must have every event. The group's consumer then returns and gets them too.
+/// The feed must have every event. The group's consumer then returns and gets them too.
 async fn catch_up(context: &Context<'_>, redis: &mut MemoryMeter, verdicts: usize) -> anyhow::Result<()> {
-    until_notice(context, "group_fills_redis", &format!("events/{AWAY}")).await?;
     let logged = "select count(*)::text from event_log";
     until_rows(context, "every event in the log", logged, &[&verdicts.to_string()]).await?;
     let mut received = BTreeSet::new();

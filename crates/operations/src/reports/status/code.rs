@@ -20,6 +20,7 @@ named_enum! {
         Overloaded = "overloaded",
         ReadsOverloaded = "reads_overloaded",
         Internal = "internal",
+        StatusUnknown = "status_unknown",
         RedisFull = "redis_full",
         RedisReadOnly = "redis_read_only",
         RedisUnreachable = "redis_unreachable",
@@ -89,6 +90,9 @@ named_enum! {
         ConsumerLag = "consumer_lag",
         GroupFillsRedis = "group_fills_redis",
         EventsTrimmed = "events_trimmed",
+        ResendWaiting = "resend_waiting",
+        EventsMissed = "events_missed",
+        OwnEventsExpired = "own_events_expired",
         TokenExpiring = "token_expiring",
         TokenExpired = "token_expired",
     }
@@ -159,6 +163,7 @@ impl NoticeCode {
             }
             PostgresError | Overloaded | Internal => outage(Everyone, &[]),
             DataLoss => urgent(Everyone, &[]),
+            StatusUnknown => urgent(Few, &[]),
             ReadsOverloaded => note(Many, &[]),
             SeveralPrimaries => urgent(Everyone, &[ServerBarred]),
             DnsFailing | ServerBarred | DatabaseRights | NewerPostgres => note(Nobody, &[]),
@@ -232,6 +237,7 @@ impl NoticeCode {
             WebhookPaused => note(Few, &[ConsumerLag]),
             WebhookParked => note(Few, &[]),
             GroupFillsRedis => urgent(Many, &[ConsumerLag]),
+            ResendWaiting | EventsMissed | OwnEventsExpired => urgent(Many, &[]),
             ConsumerLag | EventsTrimmed => note(Nobody, &[]),
             // Clients' tokens
             TokenExpiring => note(Nobody, &[]),

@@ -123,8 +123,8 @@ impl NoticeCode {
                  that was only on the primary.",
             ],
             OriginalOrCopy => [
-                "Jobs and webhooks are paused on {}: this database may be a copy, because it hasn't seen the current \
-                 BASE_URL or any of the callback keys before",
+                "Jobs and webhooks are paused on {}: this database may be a copy, because BASE_URL is new, and the \
+                 database or all of the callback keys have changed too",
                 "If this is the real database, run `judge-relay database original`. If it's a copy, run `judge-relay \
                  database copy`, which disables its webhook endpoints and cancels its open submissions.",
             ],
@@ -392,6 +392,26 @@ impl NoticeCode {
             EventsTrimmed => [
                 "To stay within Redis's memory limit, the stream {} is keeping events for only {}",
                 "Consumer groups don't miss any events. To keep events longer, raise maxmemory.",
+            ],
+            ResendWaiting => [
+                "Redis has no room to resend the lost events from {} to {} to the consumer group {}",
+                "They're resent as the groups acknowledge the events that are in the stream. Get every group's \
+                 consumers to read and acknowledge them, remove any group that nobody uses, or raise maxmemory.",
+            ],
+            EventsMissed => [
+                "Redis lost its data, and the events from {} to {} are too old to resend to the consumer group {}",
+                "For each tenant, replay them with {}. If their history has expired, fetch the verdicts from \
+                 `GET /v1/submissions` instead. Then run {}.",
+            ],
+            OwnEventsExpired => [
+                "Own events from {} to {} expired while they were waiting for the stream own-events; events skipped: {}",
+                "Make room in the stream, or set JUDGE_RELAY_OWN_STREAM_BYTES to 0 if nothing reads it. For each tenant, \
+                 replay the events with {}. Then run {}.",
+            ],
+            StatusUnknown => [
+                "The status couldn't be read in time, so there may be problems that aren't listed",
+                "Retry the request. If this continues, check whether PostgreSQL is overloaded, or run \
+                 `judge-relay status`.",
             ],
             TokenExpiring => [
                 "The client token {} is in use and expires at {}",

@@ -7,6 +7,7 @@ mod backlog;
 mod code;
 mod declarations;
 mod incidents;
+mod missed_events;
 mod notice;
 mod other_tenants;
 mod roster;

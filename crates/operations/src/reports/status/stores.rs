@@ -15,6 +15,7 @@ use judge_relay_store::events::consumer_lag;
 use judge_relay_store::operator::dead_letters::TenantScope;
 use judge_relay_store::recovery::copies::decision;
 use judge_relay_store::recovery::data_losses::{self, DataLoss};
+use judge_relay_store::recovery::missed_events::{self, MissedEvents};
 use judge_relay_store::reports::storage::{self, Storage};
 use judge_relay_store::{Pool, StoreError, StoreResult};
 use judge_relay_stream::{BlockingGroup, Shortage, Streams};
@@ -62,6 +63,7 @@ pub struct StoreFacts {
     /// Empty for a tenant's token.
     rights: Vec<WrongRights>,
     consumers: Vec<ConsumerLag>,
+    missed_events: Vec<MissedEvents>,
     shortage: Shortage,
     lacks_fsync: bool,
     /// Empty for a tenant's token: it describes the whole server.
@@ -88,6 +90,7 @@ impl StoreFacts {
         drop(connection);
         Ok(StoreFacts {
             consumers,
+            missed_events: missed_events::list(pool).await?,
             shortage: Shortage::default(),
             lacks_fsync: health_checks::lacks_fsync(pool).await?,
             missing_rows,
@@ -262,6 +265,7 @@ impl StoreFacts {
         found.extend(self.of_dns());
         found.extend(self.copies());
         found.extend(self.consumers.iter().filter(|lag| lag.seconds > LAG_SECONDS_MAX).map(lagging));
+        found.extend(self.missed_events.iter().map(|missed| super::missed_events::problem(missed, &self.tenant)));
         found.extend(self.shortage.blocking_groups.iter().map(blocking));
         found.extend(self.shortage.shortened.iter().map(|(stream, kept)| {
             Notice::new(C::EventsTrimmed, [Argument::verbatim(stream), Argument::seconds(kept.as_secs_f64())])

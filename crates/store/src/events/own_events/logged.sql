@@ -1,4 +1,5 @@
--- Returns the own events after a cursor. If the log does not have the cursor's event, reading resumes by time.
+-- Returns the own events after a cursor. If the log does not have the cursor's event, reading resumes by time, or
+-- with any older events that were still waiting to be copied.
 --
 -- `position`, `event_id`, `logged_at`: the cursor's position, event id and time, or nulls
 -- `back_seconds`: seconds to go back from that time, or from the present
@@ -15,7 +16,10 @@ where aggregatetype <> 'submission'
                 from event_log
                 where position = {position} and id = {event_id} and logged_at = {logged_at}
             ),
-            event_log_position_before(coalesce({logged_at}, clock_timestamp()) - {back_seconds} * interval '1 second')
+            least(
+                event_log_position_before(coalesce({logged_at}, clock_timestamp()) - {back_seconds} * interval '1 second'),
+                (select copied_through from stream_marks where destination = 'own-events')
+            )
         )
     )
 order by position

@@ -100,3 +100,17 @@ pub async fn logged(pool: &Pool, after: Option<Cursor>, age: Duration, limit: u1
     );
     Ok(statement.load(&mut pool.get().await?).await?)
 }
+
+/// Notes that the own events after this position are waiting for their stream, so that retention counts any that it
+/// deletes. Without a position, none are.
+pub async fn note_copied(pool: &Pool, through: Option<i64>) -> StoreResult<()> {
+    let statement = sql!(
+        "insert into stream_marks as m (destination, settled_until, copied_through)
+         select 'own-events', clock_timestamp(), {through} from set_config('synchronous_commit', 'off', true)
+         on conflict (destination) do update set copied_through = excluded.copied_through
+         where m.copied_through is distinct from excluded.copied_through",
+        through
+    );
+    statement.execute(&mut pool.get().await?).await?;
+    Ok(())
+}

@@ -1,0 +1,30 @@
+-- Cuts off the part of each lost period that's too old to resend, and records it if it contained events.
+--
+-- `kept_ms`: the age up to which events are resent
+-- `may_be_deleted`: whether the outbox may no longer show that there were events
+
+with expired as materialized (
+    select name, lost_from, least(lost_until, now() - {kept_ms} * interval '1 ms') as until
+    from consumer_groups
+    where lost_from < now() - {kept_ms} * interval '1 ms'
+    order by name
+    for update
+),
+
+cut as (
+    update consumer_groups g
+    set lost_from = nullif(expired.until, g.lost_until)
+    from expired
+    where g.stream = 'events' and g.name = expired.name
+)
+
+insert into missed_events as m (stream, group_name, missed_from, missed_until)
+select 'events', name, lost_from, until
+from expired
+where {may_be_deleted} or exists (
+    select from outbox_events where destination = 'events' and published_at >= lost_from and published_at < until
+)
+on conflict (stream, group_name) do update
+set
+    missed_from = least(m.missed_from, excluded.missed_from),
+    missed_until = greatest(m.missed_until, excluded.missed_until)

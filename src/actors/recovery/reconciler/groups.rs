@@ -1,0 +1,90 @@
+//! Consumer groups that were far behind when Redis lost events. Recent events are resent at once, but older ones only
+//! for these groups, and only as fast as Redis has room for them.
+
+use std::time::Duration;
+
+use chrono::{DateTime, TimeDelta, Utc};
+use judge_relay_protocol::Destination;
+use judge_relay_store::recovery::group_positions::{self, GroupPosition, LostPeriod};
+use judge_relay_store::recovery::lost_events::{self, PublishedEvent};
+use judge_relay_store::recovery::stream_losses::Loss;
+
+use super::{Engine, NAME, PAGE, PAGES_MAX, TRANSIT_TIME, found};
+
+/// A position is stored again once it has moved this far.
+const STEP: TimeDelta = TimeDelta::seconds(10);
+
+/// A group's name, and the time before which it has acknowledged every event.
+type Position = (Vec<u8>, DateTime<Utc>);
+
+/// Reads the positions that have moved. After a loss, a group looks as if it had caught up, so they're only valid if a
+/// search for losses begins after this call and finds none.
+pub(super) async fn moved(engine: &Engine, known: &[GroupPosition]) -> anyhow::Result<Vec<Position>> {
+    if known.is_empty() {
+        return Ok(Vec::new());
+    }
+    let groups = engine.streams.groups(&Destination::EVENTS).await?;
+    let position = |known: &GroupPosition| {
+        let group = groups.iter().find(|group| group.name == known.name)?;
+        let until = known.read_at - group.unacknowledged_age.unwrap_or_default();
+        let has_moved = known.acknowledged_until.is_none_or(|stored| (until - stored).abs() > STEP);
+        has_moved.then(|| (known.name.clone(), until))
+    };
+    Ok(known.iter().filter_map(position).collect())
+}
+
+/// Stores the positions, unless Redis has restarted since the search for losses read its `history`.
+pub(super) async fn store(engine: &Engine, positions: &[Position], history: Option<&str>) -> anyhow::Result<()> {
+    if !positions.is_empty() && engine.streams.history().await?.as_deref() == history {
+        group_positions::store(&engine.pool, positions).await?;
+    }
+    Ok(())
+}
+
+/// Notes the period that each group needs. It overlaps a little with the recent events, so that nothing falls between.
+pub(super) async fn note_loss(engine: &Engine, loss: &Loss) -> anyhow::Result<()> {
+    let until = loss.found_at - engine.config.pace.events_resend + TRANSIT_TIME;
+    Ok(group_positions::note_loss(&engine.pool, until, kept(engine) - TRANSIT_TIME).await?)
+}
+
+/// The age up to which both the stream and the outbox keep events.
+fn kept(engine: &Engine) -> Duration {
+    let days = [engine.config.keep.history, engine.config.keep.submissions].into_iter().filter(|days| *days > 0);
+    let periods = days.map(|days| Duration::from_hours(24) * days.unsigned_abs());
+    periods.fold(engine.config.pace.events_age, Duration::min)
+}
+
+/// Compares the next part of the lost period with the stream, and makes as many missing events due as Redis has room
+/// for. Returns false if the rest is waiting for room.
+pub(super) async fn resend(engine: &Engine, history: Option<&str>) -> anyhow::Result<bool> {
+    let kept = kept(engine);
+    let period = group_positions::lost_period(&engine.pool, kept, kept < engine.config.pace.events_age).await?;
+    let Some(mut period) = period else { return Ok(true) };
+    // Counted first, so that an event that's published in between counts twice rather than not at all.
+    let waiting = lost_events::waiting(&engine.pool, PAGE).await?;
+    let room = engine.streams.room_to_resend().await?.min(PAGE.try_into()?);
+    if room == 0 && period.lacks_room {
+        return Ok(false);
+    }
+    for _ in 0..PAGES_MAX {
+        let sent = lost_events::published(&engine.pool, Some(period.from), period.until, PAGE).await?;
+        let ids: Vec<_> = sent.iter().map(|sent| (&*sent.stream_id, sent.event_id)).collect();
+        let present = engine.streams.present(&Destination::EVENTS, &ids, history).await?;
+        let absent: Vec<&PublishedEvent> =
+            sent.iter().zip(present).filter(|(_, present)| !present).map(|(sent, _)| sent).collect();
+        let (now, later) = absent.split_at(room.saturating_sub(waiting).min(absent.len()));
+        if !now.is_empty() {
+            let due = lost_events::requeue(&engine.pool, now).await?;
+            found("events", due);
+            log::info!("{NAME}: {due} older events are resent for a consumer group that was behind");
+        }
+        let next = later.first().copied().or_else(|| sent.get(usize::try_from(PAGE - 1).ok()?));
+        let from = next.map_or(period.until, |next| next.published_at);
+        period = LostPeriod { from, lacks_room: room == 0 && !later.is_empty(), ..period };
+        if next.is_none() || !absent.is_empty() {
+            break;
+        }
+    }
+    group_positions::advance(&engine.pool, period).await?;
+    Ok(!period.lacks_room)
+}
