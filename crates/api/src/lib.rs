@@ -11,6 +11,7 @@ mod forbidden;
 mod idempotency;
 mod in_flight;
 mod languages;
+mod last_notices;
 pub mod limits;
 pub mod listing;
 mod live_status;
@@ -153,6 +154,7 @@ pub struct Api {
     refusals: refusals::RefusalLog,
     pub health: Arc<judge_relay_operations::delivery::health::Health>,
     excerpts: report::Cache,
+    last_notices: last_notices::LastNotices,
     events: EventOptions,
     waits: waits::Waits,
     in_flight: in_flight::InFlight,
@@ -200,6 +202,7 @@ impl Api {
             access: options.access,
             tokens: auth::TokenCache::default(),
             excerpts: report::Cache::default(),
+            last_notices: last_notices::LastNotices::default(),
             events: options.events,
             waits: waits::Waits::new(connections),
             in_flight: in_flight::InFlight::default(),

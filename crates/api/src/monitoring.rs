@@ -2,6 +2,8 @@
 //!
 //! Probes and metrics are read from memory, so that an outage of a store never makes them wait; the status says what it could not read.
 
+use std::time::Instant;
+
 use actix_web::http::header::ContentType;
 use actix_web::{HttpResponse, web};
 use judge_relay_operations::common::redaction::Clearance;
@@ -18,6 +20,7 @@ use utoipa::ToSchema;
 use super::admin::dead_letter_reads::whose;
 use super::auth::{Caller, tenant_asked_for};
 use super::call::{Call, Public, ReadStatus, Reply};
+use super::last_notices::Audience;
 use super::{Api, ApiError};
 
 /// The format of Prometheus's text.
@@ -73,8 +76,9 @@ pub struct Status {
     /// Whether PostgreSQL responded just now.
     pub store_answers: bool,
     /// Notices about the whole service, most serious first. During a PostgreSQL outage, this reports the cause of the
-    /// outage. Null if PostgreSQL is working but the figures take too long to read.
-    pub problems: Option<Vec<Notice>>,
+    /// outage. If PostgreSQL is working but the notices take too long to read, you get the last known ones if they're
+    /// less than a minute old, or `status_unknown` otherwise.
+    pub problems: Vec<Notice>,
     /// The lanes, in the order that they're read. Null if PostgreSQL is unavailable.
     pub lanes: Option<Vec<LaneStatus>>,
     /// The judge's state as recorded in PostgreSQL. Null if PostgreSQL is unavailable.
@@ -151,12 +155,15 @@ pub async fn status(call: Call<ReadStatus>) -> Reply {
         Ok(_) => call.api.within_limit(controller::read(call.pool())).await,
         Err(error) => Err(error.clone()),
     };
+    let sees_other_tenants =
+        call.caller.sees_other_tenants(&call.api) && matches!(tenant_asked_for(&call.request), Ok(None));
+    let audience = Audience::of(&call.caller, sees_other_tenants);
     // Read separately: this is the slowest part under a large backlog, and the rest is useful without it.
     let facts = match &controller {
-        Ok(_) => call.api.within_limit(read_facts(&call)).await,
+        Ok(_) => call.api.within_limit(read_facts(&call, sees_other_tenants)).await,
         Err(error) => Err(error.clone()),
     };
-    let problems = problems(&call.api, &call.caller, facts, outage.is_some()).await;
+    let problems = problems(&call.api, &call.caller, audience, facts, outage.is_some()).await;
     let reasons = call.api.registry.ready().err().unwrap_or_default();
     Ok(HttpResponse::Ok().json(Status {
         version: env!("CARGO_PKG_VERSION"),
@@ -172,22 +179,30 @@ pub async fn status(call: Call<ReadStatus>) -> Reply {
     }))
 }
 
-async fn read_facts(call: &Call<ReadStatus>) -> StoreResult<Facts> {
+async fn read_facts(call: &Call<ReadStatus>, sees_other_tenants: bool) -> StoreResult<Facts> {
     let mut facts = Facts::read(call.pool(), whose(&call.caller), oldest_seconds()).await?;
-    if call.caller.sees_other_tenants(&call.api) && matches!(tenant_asked_for(&call.request), Ok(None)) {
+    if sees_other_tenants {
         facts.add_other_tenants(call.pool()).await?;
     }
     Ok(facts)
 }
 
-/// Without `facts`, only what is known about the stores. An empty list would then claim too much.
-async fn problems(api: &Api, caller: &Caller, facts: StoreResult<Facts>, is_outage: bool) -> Option<Vec<Notice>> {
+/// Without `facts`, what is known about the stores, and the last known notices unless an outage explains their absence.
+async fn problems(
+    api: &Api,
+    caller: &Caller,
+    audience: Audience,
+    facts: StoreResult<Facts>,
+    is_outage: bool,
+) -> Vec<Notice> {
     let mut stores = match facts {
         Ok(facts) => {
             let mut facts = caller.view(facts);
             facts.stores.add_own(&api.health, caller.is_environment_admin);
             facts.stores.add_shared(&api.streams).await;
-            return Some(facts.problems());
+            let problems = facts.problems();
+            api.last_notices.keep(audience, problems.clone(), Instant::now());
+            return problems;
         }
         Err(error) if error.is_overload() => StoreFacts::default(),
         Err(error) if is_outage => StoreFacts::unreadable(&api.pool, &error, api.store_limit / 2).await,
@@ -197,7 +212,11 @@ async fn problems(api: &Api, caller: &Caller, facts: StoreResult<Facts>, is_outa
     if api.registry.on_hold().is_some() {
         stores.add_shared(&api.streams).await;
     }
-    Some(stores.problems()).filter(|problems| !problems.is_empty())
+    let current = stores.problems();
+    if is_outage && !current.is_empty() {
+        return current;
+    }
+    Notice::completed(current, api.last_notices.get(&audience, Instant::now()))
 }
 
 async fn lane_statuses(pool: &Pool) -> StoreResult<Vec<LaneStatus>> {

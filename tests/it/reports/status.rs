@@ -1,6 +1,7 @@
 //! The status lists problems first, with or without a running service.
 
 use chrono::TimeDelta;
+use judge_relay_api::STORE_LIMIT;
 use judge_relay_fake_controller::{StatusAnswer, When};
 use judge_relay_operations::reports::status::{Facts, Notice, NoticeCode};
 use judge_relay_store::delivery::controller;
@@ -15,10 +16,11 @@ use crate::db::migrations::register_replica;
 use crate::delivery::listed_jobs::poll_of;
 use crate::harness::app::TestApp;
 use crate::harness::command::{json_of, run};
-use crate::harness::database::TestDatabase;
+use crate::harness::database::{TestDatabase, connect, rows};
 use crate::harness::engine::with_source;
 use crate::harness::seed::{TENANT, new_submission};
-use crate::harness::wait::Wait;
+use crate::harness::wait::{Wait, until_contains};
+use crate::http::token_row;
 
 fn first_problem(status: &Value) -> &str {
     status["problems"][0]["text"].as_str().unwrap_or("none")
@@ -58,6 +60,35 @@ async fn what_harms_contestants_comes_first_and_the_counts_reconcile_at_the_end(
     database.execute("update lanes set paused = (name = 'rejudge')").await;
     beat().await;
     assert_eq!(codes(&json_of(&database, &["status", "--json"]).0), ["dead_letters", "lane_paused"]);
+}
+
+#[actix::test]
+async fn notices_that_take_too_long_to_read_are_the_callers_last_ones_or_unknown() {
+    let app = TestApp::builder().api_only(|options| options.store_limit = STORE_LIMIT).await;
+    for (token, tenant, role) in [("reader", "a", "operator"), ("viewer", "a", "viewer"), ("other", "b", "operator")] {
+        token_row(&app.pool, token, tenant, role).await.unwrap();
+    }
+    let until_code = async |token: &str, code: &str| {
+        until_contains(code, async || app.get("/v1/status", token).await.json()["problems"].to_string()).await
+    };
+    let holder = connect(app.database_url()).await;
+    rows(&holder, "update lanes set paused = true").await;
+    until_code("reader", "lane_paused").await;
+
+    rows(&holder, "update lanes set paused = false").await;
+    rows(&holder, "begin; lock table dead_letters").await;
+    let (last, viewer, other) = tokio::join!(
+        until_code("reader", "lane_paused"),
+        until_code("viewer", "status_unknown"),
+        until_code("other", "status_unknown")
+    );
+    assert!(!last.contains("status_unknown"), "{last}");
+    assert!(!viewer.contains("lane_paused") && !other.contains("lane_paused"), "{viewer} {other}");
+
+    rows(&holder, "rollback").await;
+    rows(&holder, "update lanes set paused = (name = 'rejudge')").await;
+    let fresh = until_code("viewer", "lane_paused").await;
+    assert!(!fresh.contains("status_unknown"), "{fresh}");
 }
 
 #[tokio::test]

@@ -9,6 +9,7 @@ use futures_util::future::try_join_all;
 use judge_relay_operations::common::api_client::{Answer, ApiClient, Outcome, Request, Retry};
 use serde_json::{Value, json};
 
+use super::oracle::status::known_problems;
 use super::run::DrillParameters;
 use crate::variables::ADMIN_TOKEN;
 use crate::workload;
@@ -170,7 +171,7 @@ impl Client {
     /// The code, the text and the detail of each urgent notice.
     pub(super) async fn urgent_notices(&self) -> anyhow::Result<Vec<String>> {
         let status = self.get("/v1/status").await?;
-        let notices = status["problems"].as_array().context("the status has no notices")?;
+        let notices = known_problems(&status).context("the status is unknown")?;
         let written = |notice: &Value| {
             Vec::from_iter(["code", "text", "detail"].iter().filter_map(|field| notice[field].as_str())).join(": ")
         };

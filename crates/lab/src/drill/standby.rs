@@ -11,7 +11,7 @@ use super::catalogue::{Drill, Kind, Size};
 use super::client::{Client, Submission};
 use super::environment::DrillEnvironment;
 use super::fault::Plan;
-use super::oracle::status::Part;
+use super::oracle::status::{Part, known_problems};
 use super::recorder::Recorder;
 use super::report::DrillReport;
 use super::run::{DrillParameters, note_deadlocks, summary};
@@ -270,7 +270,7 @@ impl Stages<'_> {
     async fn until_standby_is_lost(&self, is_lost: bool) -> anyhow::Result<()> {
         eventually(self.parameters, async || {
             let status = self.client.get("/v1/status").await?;
-            let problems = status["problems"].as_array().context("the status has no problems")?;
+            let problems = known_problems(&status).context("the status is unknown")?;
             let is_reported = problems.iter().any(|problem| problem["code"] == "standby_lost");
             let is_right = is_reported == is_lost && status["controller"]["standbys"] == u8::from(!is_lost);
             ensure!(is_right, "the status is wrong about the standby: {status}");
@@ -282,7 +282,7 @@ impl Stages<'_> {
     async fn until_standby_is_unready(&self, cause: &str) -> anyhow::Result<()> {
         eventually(self.parameters, async || {
             let status = self.client.get("/v1/status").await?;
-            let problems = status["problems"].as_array().context("the status has no problems")?;
+            let problems = known_problems(&status).context("the status is unknown")?;
             let mut notices = problems.iter().filter(|problem| problem["code"] == "standby_unready");
             let is_reported = notices.any(|notice| notice["text"].as_str().is_some_and(|text| text.contains(cause)));
             ensure!(is_reported, "the status does not say what the standby lacks: {status}");

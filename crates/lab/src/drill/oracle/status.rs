@@ -102,6 +102,11 @@ impl Notice {
     }
 }
 
+/// The `problems` of a status, unless the replica couldn't read them.
+pub fn known_problems(status: &Value) -> Option<&Vec<Value>> {
+    status["problems"].as_array().filter(|problems| problems.iter().all(|problem| problem["code"] != "status_unknown"))
+}
+
 /// The notices of an answer to the environment's administrator. `None` if it has none to judge: the replica could not
 /// read them, or is closing its connections.
 pub fn notices(status: &Value) -> Option<Vec<Notice>> {
@@ -109,7 +114,7 @@ pub fn notices(status: &Value) -> Option<Vec<Notice>> {
         let parts: Vec<&str> = ["text", "detail"].iter().filter_map(|field| problem[field].as_str()).collect();
         Notice { code: problem["code"].as_str().unwrap_or_default().to_owned(), text: parts.join(": ") }
     };
-    let problems = status["problems"].as_array().filter(|_| status["draining"] != true)?;
+    let problems = known_problems(status).filter(|_| status["draining"] != true)?;
     Some(problems.iter().map(notice).collect())
 }
 

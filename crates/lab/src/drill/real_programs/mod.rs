@@ -17,7 +17,7 @@ use super::catalogue::{Drill, Kind, Size};
 use super::client::{Client, Submission};
 use super::environment::DrillEnvironment;
 use super::fault::Plan;
-use super::oracle::status::Part;
+use super::oracle::status::{Part, known_problems};
 use super::recorder::Recorder;
 use super::report::DrillReport;
 use super::run::{DrillParameters, note_deadlocks, summary};
@@ -217,6 +217,7 @@ impl Stages<'_> {
         eventually(self.parameters, async || {
             let status = self.client.get("/v1/status").await?;
             let (sandboxes, problems) = (&status["controller"]["sandboxes"], &status["problems"]);
+            ensure!(known_problems(&status).is_some(), "the status is unknown");
             let working = sandboxes.as_array().into_iter().flatten();
             let working = working.filter(|sandbox| sandbox["fault"].is_null() && sandbox["languages"][1].is_string());
             let failing = problems.as_array().into_iter().flatten().filter(|one| one["code"] == "sandbox_failing");

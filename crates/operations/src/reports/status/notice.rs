@@ -59,6 +59,14 @@ impl Notice {
         self.other_tenant.is_none() && (self.explains_stall || is_backlog && !is_about_events)
     }
 
+    /// The list to show when only the `current` notices could be read, which would claim too much by themselves.
+    pub fn completed(mut current: Vec<Notice>, last_known: Option<Vec<Notice>>) -> Vec<Notice> {
+        let mut others = last_known.unwrap_or_else(|| vec![Notice::new(NoticeCode::StatusUnknown, [])]);
+        others.retain(|other| current.iter().all(|notice| notice.code != other.code));
+        current.extend(others);
+        ranked(current)
+    }
+
     /// The notice with the text and the advice that are [declared](NoticeCode::english) for its code.
     pub(super) fn new(code: NoticeCode, values: impl IntoIterator<Item = Argument>) -> Notice {
         let phrase = Phrase::new(code, values);
