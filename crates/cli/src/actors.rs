@@ -1,6 +1,5 @@
 //! `actors`: lists the actors of every running process, restarts them, or injects a failure.
 
-use std::io::{IsTerminal, stderr, stdin};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -100,15 +99,7 @@ fn may_crash_everywhere(actor: &str, processes: &[InstanceActors]) -> bool {
          its process, so all replicas could end at once. Choose one with --instance, or confirm with --all.",
         visible::line(&hosts.join(", "))
     );
-    if !(stdin().is_terminal() && stderr().is_terminal()) {
-        return true;
-    }
-    err!("Continue? [y/N]");
-    stdin()
-        .lines()
-        .next()
-        .and_then(Result::ok)
-        .is_some_and(|answer| ["y", "yes"].contains(&&*answer.trim().to_lowercase()))
+    super::confirmation::ask_in_terminal("").unwrap_or(true)
 }
 
 /// The outcome of a command in one process.

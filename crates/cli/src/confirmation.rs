@@ -1,5 +1,8 @@
 //! `--confirm` and `--dry-run`, for the commands that irreversibly drop other people's work.
 
+use std::io::{IsTerminal, stderr, stdin};
+
+use chrono::{DateTime, SecondsFormat, Utc};
 use clap::Args;
 
 use super::operation::CommandOutput;
@@ -29,4 +32,18 @@ impl Confirmation {
         let text = format!("{}\n\nNothing was changed. To go ahead, use --confirm.", preview.text);
         CommandOutput { json: preview.json, text, is_done: self.dry_run }
     }
+}
+
+/// Asks whether to continue. Returns `None` without printing anything if there's no terminal.
+pub(super) fn ask_in_terminal(introduction: &str) -> Option<bool> {
+    (stdin().is_terminal() && stderr().is_terminal()).then(|| {
+        err!("{introduction}Continue? [y/N]");
+        let answer = stdin().lines().next().and_then(Result::ok);
+        answer.is_some_and(|answer| ["y", "yes"].contains(&&*answer.trim().to_lowercase()))
+    })
+}
+
+/// An additional line for a preview of the events before `end`.
+pub(super) fn end_advice(end: DateTime<Utc>) -> String {
+    format!("\nTo leave out later events, use --to {}", end.to_rfc3339_opts(SecondsFormat::AutoSi, true))
 }

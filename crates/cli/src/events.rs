@@ -7,9 +7,10 @@ use clap::{ArgGroup, Args, Subcommand};
 use judge_relay_operations::common::creation::Created;
 use judge_relay_operations::events::replays::{self, CreateReplay};
 use judge_relay_operations::{Outcome, Session};
-use judge_relay_store::events::event_replays::{self as store, Replay, Selection};
+use judge_relay_store::events::event_replays::{self as store, Preview, Replay, Selection};
 use uuid::Uuid;
 
+use super::confirmation::end_advice;
 use super::operation::{self, CommandOutput, Operation, operate_again, table, time};
 use super::values;
 
@@ -116,14 +117,13 @@ async fn replay(session: Session<'_>, options: &ReplayArguments) -> Outcome<Comm
     };
     Ok(match created {
         Created::Stored { row, .. } => show(row),
-        Created::DryRun(counts) => {
+        Created::DryRun(preview) => {
+            let Preview { selected, events, submissions } = preview.counts;
             let text = format!(
-                "{} events are selected; {} events of {} submissions or aggregates would be sent",
-                counts.selected, counts.events, counts.submissions
+                "{selected} events are selected; {events} events of {submissions} submissions or aggregates would be sent{}",
+                preview.selection.to.map(end_advice).unwrap_or_default()
             );
-            let mut output = CommandOutput::of(&counts, text, true);
-            output.json["dry_run"] = true.into();
-            output
+            CommandOutput::of(&preview, text, true)
         }
     })
 }

@@ -11,6 +11,7 @@ const RENAMED: &[(&str, &str)] = &[
     ("$.selection", "the command"),
     ("$.selection.ids", "--id"),
     ("$.selection.lane", "--in-lane"),
+    ("$.selection.positions", "--position"),
     ("$.selection.problem_id", "--problem"),
     ("$.selection.scope.contest", "--contest"),
     ("$.selection.scope.course", "--course"),

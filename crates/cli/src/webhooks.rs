@@ -21,7 +21,7 @@ use judge_relay_store::events::webhooks::deliveries::{
 use judge_relay_store::events::webhooks::endpoints::{self, WebhookEndpoint, WebhookSettings};
 use uuid::Uuid;
 
-use super::confirmation::Confirmation;
+use super::confirmation::{Confirmation, ask_in_terminal, end_advice};
 use super::lanes::{Cap, cap};
 use super::operation::{self, CommandOutput, Operation, table, time};
 use super::values;
@@ -107,6 +107,8 @@ enum Verb {
     ///
     /// You must specify at least one condition. A discarded delivery is deleted as soon as its event is older than
     /// JUDGE_RELAY_KEEP_EVENTS_DAYS.
+    ///
+    /// In a terminal, you don't need --confirm. The command asks after the preview and only discards what it counted.
     Discard {
         #[command(flatten)]
         selection: Selection,
@@ -127,7 +129,8 @@ struct Settings {
     #[command(flatten)]
     endpoint: Name,
     /// The URL to send events to. Set JUDGE_RELAY_WEBHOOK_ALLOW and JUDGE_RELAY_WEBHOOK_DENY to the same values for
-    /// this command as for the service.
+    /// this command as for the service. For Basic authentication, put USER:PASSWORD@ before the host, or ***@ to keep
+    /// the stored credentials.
     // No value parser: clap would print a refused URL, which may hold a password.
     #[arg(long)]
     url: Option<String>,
@@ -148,9 +151,9 @@ struct Settings {
 struct Selection {
     #[command(flatten)]
     endpoint: Name,
-    /// Only the delivery at this position.
-    #[arg(long)]
-    position: Option<i64>,
+    /// Only the deliveries at these positions, separated by commas.
+    #[arg(long, value_delimiter = ',')]
+    position: Vec<i64>,
     /// Only deliveries for submissions that have all of these words in their external ID, user, problem or contest.
     #[arg(long, value_name = "WORDS", value_parser = parse_search)]
     search: Option<String>,
@@ -183,13 +186,18 @@ impl Settings {
 impl Selection {
     fn filter(&self) -> DeliveryFilter {
         let (search, aggregate_id, state) = (self.search.clone(), self.aggregate.clone(), self.state.clone());
-        let Selection { position, event: event_id, from, to, .. } = *self;
-        DeliveryFilter { position, event_id, search, aggregate_id, state, from, to }
+        let Selection { event: event_id, from, to, .. } = *self;
+        let (position, positions) = match self.position[..] {
+            [] => (None, None),
+            [one] => (Some(one), None),
+            _ => (None, Some(self.position.clone())),
+        };
+        DeliveryFilter { position, positions, event_id, search, aggregate_id, state, from, to }
     }
 
     /// A selection that names one event or delivery has to find it.
     fn is_met_by(&self, total: &RepeatedDeliveries) -> bool {
-        total.count > 0 || (self.event.is_none() && self.position.is_none())
+        total.count > 0 || (self.event.is_none() && self.position.is_empty())
     }
 }
 
@@ -234,14 +242,7 @@ async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
             list_deliveries(&webhooks::deliveries(session, name, &filter, *before, *limit, events.details_bytes).await?)
         }
         Verb::Repeat { selection, dry_run } => repeat(session, selection, *dry_run).await?,
-        Verb::Discard { selection, confirmation } if confirmation.is_given() => {
-            let total = change_all(session, DeliveryChange::Discard, selection, false).await?;
-            CommandOutput::of(&total, format!("Discarded deliveries: {}", total.count), selection.is_met_by(&total))
-        }
-        Verb::Discard { selection, confirmation } => {
-            let total = change_all(session, DeliveryChange::Discard, selection, true).await?;
-            confirmation.ask(CommandOutput::of(&total, format!("Deliveries to be discarded: {}", total.count), true))
-        }
+        Verb::Discard { selection, confirmation } => discard(session, selection, *confirmation).await?,
     })
 }
 
@@ -271,22 +272,50 @@ fn deletion_preview(WebhookEndpoint { name, url, pending, parked, .. }: &Webhook
 }
 
 async fn repeat(session: Session<'_>, selection: &Selection, dry_run: bool) -> Outcome<CommandOutput> {
-    let total = change_all(session, DeliveryChange::Repeat, selection, dry_run).await?;
+    let name = &selection.endpoint.name;
+    let total = change_all(session, name, DeliveryChange::Repeat, &selection.filter(), dry_run).await?;
     let text = format!("Deliveries that {} be sent again: {}", if dry_run { "would" } else { "will" }, total.count);
-    Ok(CommandOutput::of(&total, text, selection.is_met_by(&total)))
+    Ok(CommandOutput::of(&total, text + &narrowing_advice(&total), selection.is_met_by(&total)))
+}
+
+async fn discard(session: Session<'_>, selection: &Selection, confirmation: Confirmation) -> Outcome<CommandOutput> {
+    let (name, mut filter) = (&selection.endpoint.name, selection.filter());
+    if !confirmation.is_given() {
+        let preview = change_all(session, name, DeliveryChange::Discard, &filter, true).await?;
+        let text = format!("Deliveries to be discarded: {}", preview.count);
+        let agrees = || !confirmation.is_dry_run() && ask_in_terminal(&format!("{text}\n")) == Some(true);
+        match &preview.selection {
+            Some(shown) if agrees() => filter = shown.clone(),
+            _ => return Ok(confirmation.ask(CommandOutput::of(&preview, text + &narrowing_advice(&preview), true))),
+        }
+    }
+    let total = change_all(session, name, DeliveryChange::Discard, &filter, false).await?;
+    Ok(CommandOutput::of(&total, format!("Discarded deliveries: {}", total.count), selection.is_met_by(&total)))
+}
+
+/// An additional line for a preview, with the option that limits the command to what was counted.
+fn narrowing_advice(preview: &RepeatedDeliveries) -> String {
+    match &preview.selection {
+        Some(DeliveryFilter { positions: Some(positions), .. }) => {
+            let list = Vec::from_iter(positions.iter().map(i64::to_string)).join(",");
+            format!("\nTo leave out any others, use --position {list}")
+        }
+        narrowed => narrowed.as_ref().and_then(|narrowed| narrowed.to).map(end_advice).unwrap_or_default(),
+    }
 }
 
 async fn change_all(
     session: Session<'_>,
+    name: &str,
     change: DeliveryChange,
-    selection: &Selection,
+    filter: &DeliveryFilter,
     dry_run: bool,
 ) -> Outcome<RepeatedDeliveries> {
     let mut total = RepeatedDeliveries { count: 0, next: Some(0), selection: None };
     while total.next.is_some() {
-        let command = WebhookRepeat { selection: selection.filter(), dry_run: Some(dry_run), after: total.next };
-        let batch = webhooks::change_deliveries(session, &selection.endpoint.name, change, command.into()).await?;
-        total = RepeatedDeliveries { count: total.count + batch.count, next: batch.next, selection: None };
+        let command = WebhookRepeat { selection: filter.clone(), dry_run: Some(dry_run), after: total.next };
+        let batch = webhooks::change_deliveries(session, name, change, command.into()).await?;
+        total = RepeatedDeliveries { count: total.count + batch.count, ..batch };
     }
     Ok(total)
 }

@@ -89,9 +89,12 @@ async fn an_administrator_creates_tests_enables_repeats_and_deletes_an_endpoint(
     };
     dashboard.open_form("webhooks").await;
     browser.write("main [name=name]", "backend").await;
-    browser.write("[name=url]", &receiver.url()).await;
-    confirm("data-reveal").await;
+    browser.write("[name=url]", &receiver.url().replace("//", "//me:sesame@")).await;
+    browser.press("form[data-reveal] button").await;
+    browser.until_it_says("http://***@127.0.0.1").await;
+    browser.press("dialog button[value=yes]").await;
     browser.until_it_says("whsec_").await;
+    browser.until("!(document.body.innerHTML + document.querySelector('[name=url]').value).includes('sesame')").await;
 
     dashboard.go("webhooks/backend").await;
     browser.press("[name=event_types][value=SubmissionJudged]").await;
@@ -117,7 +120,7 @@ async fn an_administrator_creates_tests_enables_repeats_and_deletes_an_endpoint(
     browser.write("[name=event_types][data-kind=list]", "Third").await;
     browser.until("!document.querySelector('[name=event_types]:checked')").await;
     confirm("data-url$=':test'").await;
-    receiver.answer(204).await;
+    assert_eq!(receiver.answer(204).await.headers["authorization"], "Basic bWU6c2VzYW1l");
     browser.until_it_says("The test event was delivered.").await;
     browser.until("!document.querySelector(\"form[data-url$=':enable']\")").await;
     dashboard.submit("key", ACCEPTED).await;

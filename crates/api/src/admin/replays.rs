@@ -2,26 +2,14 @@
 
 use actix_web::{HttpResponse, web};
 use judge_relay_operations::common::creation::Created;
-use judge_relay_operations::events::replays::{self, CreateReplay};
-use judge_relay_store::events::event_replays::{self as store, Preview, Replay};
-use serde::Serialize;
-use utoipa::ToSchema;
+use judge_relay_operations::events::replays::{self, CreateReplay, ReplayPreview};
+use judge_relay_store::events::event_replays::{self as store, Replay};
 
 use super::{id_in, known_tenant};
 use crate::call::{Call, Operate, ReadStatus, Reply};
 use crate::idempotency::{created, optional_key};
 use crate::paging::{Paged, Paging, page};
 use crate::query::QueryString;
-
-/// A preview of what would be sent.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct ReplayPreview {
-    /// Always true, because nothing was changed.
-    pub dry_run: bool,
-    /// The counts.
-    #[serde(flatten)]
-    pub counts: Preview,
-}
 
 page! {
     /// A tenant's replays.
@@ -54,7 +42,7 @@ pub async fn make(call: Call<Operate>, body: web::Payload) -> Reply {
     let input = call.command(body).await?;
     known_tenant(&call).await?;
     Ok(match replays::create(call.session(), input, optional_key(&call.request)).await? {
-        Created::DryRun(counts) => HttpResponse::Ok().json(ReplayPreview { dry_run: true, counts }),
+        Created::DryRun(preview) => HttpResponse::Ok().json(preview),
         Created::Stored { row, is_new } => created(format!("/v1/admin/event-replays/{}", row.id), is_new).json(row),
     })
 }

@@ -41,7 +41,7 @@ page! {
     responses(
         (status = 201,
          description = "The endpoint with its secret, which won't be shown again", body = WebhookEndpoint),
-        (status = 409, description = "The name is taken, or the tenant already has 20 endpoints"),
+        (status = 409, description = "The name is taken, the tenant already has 20 endpoints, or the URL has `***@`"),
     ),
 )]
 pub async fn create(call: Call<ManageTokens>, body: web::Payload) -> Reply {
@@ -83,7 +83,7 @@ pub async fn read(call: Call<ManageTokens>, name: web::Path<String>) -> Reply {
     responses(
         (status = 200, description = "The endpoint", body = WebhookEndpoint),
         (status = 404, description = "The endpoint doesn't exist in this tenant"),
-        (status = 409, description = "A field doesn't have its `expected` value"),
+        (status = 409, description = "A field doesn't have its `expected` value, or the URL has `***` for a new origin"),
     ),
 )]
 pub async fn update(call: Call<ManageTokens>, name: web::Path<String>, body: web::Payload) -> Reply {
@@ -244,7 +244,7 @@ pub async fn find_deliveries(
     (conditions, Paging { after, limit }): (DeliveryQuery, Paging),
 ) -> Result<(Vec<WebhookDelivery>, Option<String>), ApiError> {
     let DeliveryQuery { position, search, event_id, aggregate_id, state, from, to } = conditions;
-    let filter = DeliveryFilter { position, search, event_id, aggregate_id, state, from, to };
+    let filter = DeliveryFilter { position, positions: None, search, event_id, aggregate_id, state, from, to };
     // The cursors of all lists hold 128 bits; here they hold a position.
     let before = after.map(|cursor| cursor.as_u128() as i64);
     let details_bytes = api.events.config.details_bytes;

@@ -154,6 +154,8 @@ async function act(form, button) {
   if (form.dataset.uploading) toast(form.dataset.uploading);
   const { done, changed, refused } = await execute(form, request);
   typedReasons.delete(form);
+  // A URL may contain a password.
+  for (const field of all(form, "input", "[type=url]")) field.value = field.defaultValue;
   endEditing();
   if (form.dataset.reveal) await revealSecret(String(done[form.dataset.reveal]), form.dataset.revealTitle);
   // Those of a submission are objects, and its page lists them.

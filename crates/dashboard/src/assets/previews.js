@@ -89,6 +89,11 @@ function refusalsOf({ items, refused }) {
   return Array.isArray(refused) ? refused.map(({ id, reason }) => ({ submission_id: id, reason })) : [];
 }
 
+/** @param {string} url */
+function withoutCredentials(url) {
+  return url.replace(/\/\/[^/?#]*@/, "//***@");
+}
+
 /**
  * The conditions and values that a form sends, under their labels.
  * @param {HTMLFormElement} form
@@ -109,7 +114,7 @@ function valuesOf(form) {
         : /** @type {HTMLInputElement} */ (field).files?.[0]?.name || field.value || defaultOf(field) || "–";
     return fact(
       field.labels?.[0]?.firstChild?.textContent ?? apiText(name),
-      shownValue(field.type === "hidden" ? name : "", text),
+      shownValue(field.type === "hidden" ? name : "", field.type === "url" ? withoutCredentials(text) : text),
     );
   });
   for (const choices of all(form, "fieldset", ".choices")) {

@@ -164,6 +164,7 @@ fn settings(context: &PageContext, endpoint: Option<&WebhookEndpoint>) -> Markup
                     min="1" max="100" placeholder="–" data-kind="number" data-empty="null";
             }
         }
+        small { (context.label(L::EndpointCredentialsHelp)) }
         div.stack data-stored=[endpoint.map(|endpoint| json!(endpoint.event_types))] {
             (event_types(context, endpoint.map_or(&[EVERY_TYPE.to_owned()], |endpoint| &endpoint.event_types)))
         }

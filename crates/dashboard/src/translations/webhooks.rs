@@ -6,6 +6,8 @@ labels! {
     NewEndpoint "Add an endpoint" "添加端点"
     NoEndpoints "There are no endpoints yet. To have verdicts sent to your site, click “Add an endpoint”." "还没有端点。要把结果发送到您的网站，请点击“添加端点”。"
     EndpointUrl "URL" "地址"
+    EndpointCredentialsHelp "For Basic authentication, put USER:PASSWORD@ before the host. Once you save them, they're shown as ***@, and removing that deletes them."
+        "如需 Basic 认证，请在主机名前加上“用户名:密码@”。保存后显示为 ***@，删去它即删除凭据。"
     EndpointEventTypes "Event types" "事件类型"
     EveryEventType "All events except the start of judging" "除开始评测以外的全部事件"
     CustomEventTypes "Other event types, separated by commas" "其他事件类型（逗号分隔）"

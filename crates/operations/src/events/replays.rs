@@ -1,8 +1,12 @@
 //! Creates, reads and cancels replays, which send published events again. RejudgeRunner executes them.
 
+use chrono::{DateTime, Utc};
 use judge_relay_store::audit::Creation;
+use judge_relay_store::db::clock;
 use judge_relay_store::events::event_replays::{self as store, IDS_MAX, NewReplay, Preview, Replay, Selection};
 use judge_relay_store::upkeep::archive;
+use serde::Serialize;
+use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::common::command::{Command, Field, Input, Validation};
@@ -26,6 +30,24 @@ command! {
     }
 }
 
+/// A preview of what would be sent.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct ReplayPreview {
+    /// Always true, because nothing was changed.
+    pub dry_run: bool,
+    /// The counts.
+    #[serde(flatten)]
+    pub counts: Preview,
+    /// Your selection, narrowed to this preview by a `to` time. To leave out events that are published in the meantime,
+    /// send it in place of your own. To preserve the order, new events are still resent if an earlier event for the
+    /// same submission or aggregate is selected.
+    pub selection: Selection,
+}
+
+fn ending_at(selection: Selection, end: Option<DateTime<Utc>>) -> Selection {
+    Selection { to: selection.to.into_iter().chain(end).min(), ..selection }
+}
+
 impl Command for Selection {
     const FIELDS: &[&str] = &["ids", "problem_id", "aggregate_type", "aggregate_id", "from", "to"];
 
@@ -42,10 +64,16 @@ impl Command for Selection {
 }
 
 /// Creates a replay of events in the database. A dry run counts them.
-pub async fn create(session: Session<'_>, input: Input<CreateReplay>, key: Key) -> Outcome<Created<Replay, Preview>> {
+pub async fn create(
+    session: Session<'_>,
+    input: Input<CreateReplay>,
+    key: Key,
+) -> Outcome<Created<Replay, ReplayPreview>> {
     let (new, dry_run) = new_replay(session, input, key, true)?;
     if dry_run {
-        return Ok(Created::DryRun(session.store(store::preview(session.pool, session.tenant, &new.selection)).await?));
+        let selection = ending_at(new.selection, Some(session.store(clock::now(session.pool)).await?));
+        let counts = session.store(store::preview(session.pool, session.tenant, &selection)).await?;
+        return Ok(Created::DryRun(ReplayPreview { dry_run, counts, selection }));
     }
     stored(session, &new, session.store(store::create(session.pool, &new)).await?).await
 }
@@ -56,14 +84,15 @@ pub async fn create_from_archive(
     path: &str,
     input: Input<CreateReplay>,
     key: Key,
-) -> Outcome<Created<Replay, Preview>> {
+) -> Outcome<Created<Replay, ReplayPreview>> {
     let failed = |error: anyhow::Error| {
         error.downcast().map_or_else(|error| OperationError::NotNow(format!("{error:#}")), OperationError::Store)
     };
     let (new, dry_run) = new_replay(session, input, key, false)?;
     let found = Found::search(path.as_ref(), session.tenant, &new.selection).map_err(failed)?;
     if dry_run {
-        return Ok(Created::DryRun(found.preview().map_err(failed)?));
+        let (counts, selection) = (found.preview().map_err(failed)?, ending_at(new.selection, found.end));
+        return Ok(Created::DryRun(ReplayPreview { dry_run, counts, selection }));
     }
     stored(session, &new, archive::replay(session.pool, &new, path, found.batches()).await.map_err(failed)?).await
 }
@@ -103,7 +132,7 @@ fn validate(CreateReplay { selection, reason, .. }: &CreateReplay, needs_conditi
     validation.id("$.reason", reason.as_deref());
 }
 
-async fn stored(session: Session<'_>, new: &NewReplay, creation: Creation) -> Outcome<Created<Replay, Preview>> {
+async fn stored(session: Session<'_>, new: &NewReplay, creation: Creation) -> Outcome<Created<Replay, ReplayPreview>> {
     let id = stored_id(creation, new.id, "Replay")?;
     Ok(Created::Stored { row: read(session, id).await?, is_new: id == new.id })
 }

@@ -8,6 +8,7 @@ use judge_relay_store::events::webhooks::deliveries::{
     self, DeliveryChange, DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery,
 };
 use judge_relay_store::events::webhooks::endpoints::{self, EndpointChange, Target, WebhookEndpoint, WebhookSettings};
+use judge_relay_store::reports::selection::IDS_MAX;
 
 use crate::common::command::{Command, Field, Input, Nullable, Validation, typed};
 use crate::common::fields::{Fields, parse_search};
@@ -21,7 +22,7 @@ command! {
     pub struct NewWebhook {
         /// A name that's unique within the tenant. It can contain 1 to 64 ASCII letters, digits, `-` or `_`.
         pub name: String,
-        /// The URL that events are sent to.
+        /// The URL that events are sent to. A `USER:PASSWORD@` in it is sent as Basic authentication and never shown again.
         pub url: String,
         /// The event types that the endpoint receives. The default is `*`, which means every type except
         /// `SubmissionJudging`.
@@ -72,16 +73,17 @@ command! {
 
 /// Unlike other times, the bounds may lie before 1970.
 impl Command for DeliveryFilter {
-    const FIELDS: &[&str] = &["position", "event_id", "search", "aggregate_id", "state", "from", "to"];
+    const FIELDS: &[&str] = &["position", "positions", "event_id", "search", "aggregate_id", "state", "from", "to"];
 
     fn from_fields(fields: &mut Fields<'_>) -> Self {
         let position = typed(fields, "position", "must be a whole number");
+        let positions = typed(fields, "positions", "must be a list of whole numbers");
         let search = fields.parsed("search", parse_search);
         let event_id = typed(fields, "event_id", "must be a UUID");
         let (aggregate_id, state) = (fields.text("aggregate_id"), fields.text("state"));
         let [from, to] =
             ["from", "to"].map(|name| typed(fields, name, "must be a time with its offset: 2030-01-31T12:00:00Z"));
-        DeliveryFilter { position, event_id, search, aggregate_id, state, from, to }
+        DeliveryFilter { position, positions, event_id, search, aggregate_id, state, from, to }
     }
 }
 
@@ -175,6 +177,7 @@ pub async fn change_deliveries(
 ) -> Outcome<RepeatedDeliveries> {
     let WebhookRepeat { selection, dry_run, after } = input.validated(|command, validation| {
         let selection = &command.selection;
+        validation.count("$.selection.positions", selection.positions.as_deref(), IDS_MAX);
         validation.id("$.selection.aggregate_id", selection.aggregate_id.as_deref());
         if selection.state.as_deref().is_some_and(|state| !STATES.contains(&state)) {
             validation.report("$.selection.state", format!("must be one of: {}", STATES.join(", ")));

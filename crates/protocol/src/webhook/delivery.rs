@@ -23,6 +23,8 @@ const THROTTLED_REQUESTS_MAX: u32 = 15;
 const THROTTLED_503_WITHIN: Duration = Duration::from_secs(60);
 /// The longest wait between two requests for a parked delivery.
 const PARKED_INTERVAL: Duration = Duration::from_secs(3_600);
+/// How long the other parked deliveries wait after a rate limiter may have rejected one.
+const PARKED_PAUSE_MIN: Duration = Duration::from_secs(5);
 
 /// The settings of the retries.
 #[derive(Clone, Copy, Debug)]
@@ -46,7 +48,7 @@ pub enum DeliveryOutcome {
     NotSent,
 }
 
-/// What is known about an endpoint. A success resets all but the first three fields.
+/// What is known about an endpoint. A success resets all but the first four fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct EndpointHealth {
@@ -56,6 +58,8 @@ pub struct EndpointHealth {
     pub succeeded_at: Option<DateTime<Utc>>,
     /// Set by `Retry-After`.
     pub paused_until: Option<DateTime<Utc>>,
+    /// No parked delivery is retried before this time.
+    pub parked_paused_until: Option<DateTime<Utc>>,
     /// Failures that may be the endpoint's fault.
     pub failures: u32,
     /// The time of the first of them.
@@ -124,8 +128,8 @@ pub enum DeliveryDecision {
 impl EndpointHealth {
     /// Forgets the failures.
     pub fn reset(&mut self) {
-        let EndpointHealth { successes, succeeded_at, paused_until, .. } = *self;
-        *self = EndpointHealth { successes, succeeded_at, paused_until, ..EndpointHealth::default() };
+        let EndpointHealth { successes, succeeded_at, paused_until, parked_paused_until, .. } = *self;
+        *self = EndpointHealth { successes, succeeded_at, paused_until, parked_paused_until, ..Self::default() };
     }
 
     /// Call it when a request for the event at this position begins.
@@ -197,7 +201,8 @@ impl EndpointHealth {
         }
     }
 
-    /// Like [`EndpointHealth::record`], for a parked delivery. Its failure is expected and says nothing about the endpoint.
+    /// Like [`EndpointHealth::record`], for a parked delivery. Its failure is expected, so it only affects parked
+    /// deliveries. If the receiver is really overloaded or gone, the next pending delivery finds out.
     pub fn record_parked(
         &mut self,
         tries: &mut Tries,
@@ -206,23 +211,29 @@ impl EndpointHealth {
         random: f64,
     ) -> DeliveryDecision {
         tries.requests += 1;
-        // Only a rate limiter may pause the endpoint. Otherwise one event could pause all the others every hour.
-        let outcome = match outcome {
-            DeliveryOutcome::Answered(status, _) if status != 429 => DeliveryOutcome::Answered(status, None),
-            other => other,
-        };
-        self.obey(outcome, now).unwrap_or_else(|| DeliveryDecision::Retry(parked_until(now, random)))
+        match outcome {
+            DeliveryOutcome::Answered(200..=299, _) => return self.succeed(now),
+            // Otherwise the parked deliveries could use up a rate limit that the pending ones need.
+            DeliveryOutcome::Answered(status @ (429 | 503), wait) => {
+                let wait = wait.filter(|_| status == 429).unwrap_or_default();
+                self.parked_paused_until = Some(now + wait.clamp(PARKED_PAUSE_MIN, PARKED_INTERVAL));
+            }
+            _ => {}
+        }
+        DeliveryDecision::Retry(parked_until(now, random))
+    }
+
+    fn succeed(&mut self, now: DateTime<Utc>) -> DeliveryDecision {
+        self.successes += 1;
+        self.succeeded_at = Some(now);
+        self.reset();
+        DeliveryDecision::Delivered
     }
 
     /// Does what the response itself asks for. Returns `None` if the request has to be retried.
     fn obey(&mut self, outcome: DeliveryOutcome, now: DateTime<Utc>) -> Option<DeliveryDecision> {
         match outcome {
-            DeliveryOutcome::Answered(200..=299, _) => {
-                self.successes += 1;
-                self.succeeded_at = Some(now);
-                self.reset();
-                Some(DeliveryDecision::Delivered)
-            }
+            DeliveryOutcome::Answered(200..=299, _) => Some(self.succeed(now)),
             DeliveryOutcome::Answered(410, _) => Some(DeliveryDecision::Disable),
             DeliveryOutcome::Answered(_, Some(wait)) => {
                 self.paused_until = self.paused_until.max(Some(now + wait.min(RETRY_AFTER_MAX)));

@@ -2,6 +2,7 @@
 
 pub mod address;
 pub mod delivery;
+pub mod destination;
 pub mod event_types;
 pub mod pace;
 pub mod secrets;
@@ -21,11 +22,15 @@ pub fn parse_name(text: &str) -> Result<String, &'static str> {
 /// Checks and normalises the URL of an endpoint. IPv4 addresses in any notation become dotted decimal.
 pub fn parse_url(text: &str) -> Result<Url, &'static str> {
     let url = Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https") && url.port() != Some(0));
-    let url = url.ok_or("must be an http or https URL, such as https://judge.example.org/webhook")?;
+    let url = url.ok_or(if text.contains('@') {
+        "must be an http or https URL; in its user and password, write / as %2F, ? as %3F and # as %23"
+    } else {
+        "must be an http or https URL, such as https://judge.example.org/webhook"
+    })?;
     if text.contains(|c: char| c.is_whitespace() || c.is_control()) {
         Err("must not contain spaces or control characters")
-    } else if !url.username().is_empty() || url.password().is_some() {
-        Err("must not contain a user or password; the signature authenticates each request")
+    } else if let Some(rule) = destination::credentials_problem(&url) {
+        Err(rule)
     } else if url.fragment().is_some() {
         Err("must not contain a fragment; write # as %23")
     } else if url.as_str().len() > 2_000 {

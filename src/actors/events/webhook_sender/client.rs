@@ -7,7 +7,7 @@ use bytes::Bytes;
 use chrono::{DateTime, Utc};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Incoming;
-use hyper::header::{CONTENT_TYPE, LOCATION, RETRY_AFTER, USER_AGENT};
+use hyper::header::{AUTHORIZATION, CONTENT_TYPE, LOCATION, RETRY_AFTER, USER_AGENT};
 use judge_relay_base::tls::TlsCause;
 use judge_relay_base::visible;
 use judge_relay_http_client::{
@@ -32,8 +32,10 @@ const FAILURE_BODY_WAIT: Duration = Duration::from_secs(1);
 
 /// A signed event.
 pub struct Request {
-    /// The endpoint's URL.
+    /// The endpoint's URL, without a user or password.
     pub url: String,
+    /// What follows `Basic` in the `Authorization` header.
+    pub credentials: Option<String>,
     /// The event's id.
     pub id: String,
     /// The time that was signed.
@@ -75,7 +77,11 @@ impl Client {
         request: &Request,
         began: Instant,
     ) -> Result<(DeliveryOutcome, WebhookAttempt), (DeliveryOutcome, String)> {
-        let post = hyper::Request::post(&request.url)
+        let mut post = hyper::Request::post(&request.url);
+        if let Some(credentials) = &request.credentials {
+            post = post.header(AUTHORIZATION, format!("Basic {credentials}"));
+        }
+        let post = post
             .header(CONTENT_TYPE, "application/json")
             .header(USER_AGENT, judge_relay_http_client::USER_AGENT)
             .header(HEADER_WEBHOOK_ID, &request.id)
@@ -94,16 +100,17 @@ impl Client {
             300..=399 => Some(format!("HTTP {status}; redirects are not followed, so use the final URL")),
             _ => Some(format!("HTTP {status}")),
         };
-        let location = answer.headers().get(LOCATION).filter(|_| answer.status().is_redirection());
+        // An error page can quote the credentials in any encoding, so searching it for them wouldn't be enough.
+        let is_kept = error.is_some() && request.credentials.is_none();
+        let location = answer.headers().get(LOCATION).filter(|_| is_kept && answer.status().is_redirection());
         let location = location.map(|value| as_text(value.as_bytes()));
-        let is_failure = error.is_some();
-        let body = beginning(answer.into_body(), if is_failure { FAILURE_BODY_WAIT } else { BODY_WAIT }).await;
+        let body = beginning(answer.into_body(), if is_kept { FAILURE_BODY_WAIT } else { BODY_WAIT }).await;
         let attempt = WebhookAttempt {
             status: Some(status),
             error,
-            answer: Some(body).filter(|body| is_failure && !body.is_empty()),
+            answer: Some(body).filter(|body| is_kept && !body.is_empty()),
             location,
-            answer_is_private: is_failure && !peer.is_some_and(is_public),
+            answer_is_private: is_kept && !peer.is_some_and(is_public),
             ..WebhookAttempt::default()
         };
         Ok((DeliveryOutcome::Answered(status, wait), attempt))

@@ -165,7 +165,8 @@ impl WebhookSender {
     fn send(&mut self, endpoint: &SendingEndpoint, lease: &Lease, event: &Event) -> anyhow::Result<()> {
         let (id, at, body) = (event.id.to_string(), endpoint.now, serde_json::to_vec(event)?);
         let signature = endpoint.secrets.sign(&id, at, &body).ok().context("a webhook secret is invalid; rotate it")?;
-        let request = Request { url: endpoint.url.clone(), id, at, signature, body: body.into() };
+        let (url, credentials) = (endpoint.url.clone(), endpoint.credentials.clone());
+        let request = Request { url, credentials, id, at, signature, body: body.into() };
         let (client, engine) = (Rc::clone(self.clients.of(&endpoint.tenant)), Arc::clone(&self.engine));
         let (endpoint, lease) = (endpoint.id, lease.id);
         self.running.push(lease);

@@ -49,6 +49,9 @@ async fn archived_events_return_with_their_ids_also_without_their_submission() {
     {
         assert_eq!(command(relay, &format!("{replay} {selection} --dry-run"), 0)["events"], count, "{selection}");
     }
+    let narrowed = command(relay, &format!("{replay} --dry-run"), 0)["selection"].take();
+    let preview = command(relay, &format!("{replay} --dry-run --to {}", narrowed["to"].as_str().unwrap()), 0);
+    assert!(preview["selected"] == 4 && preview["selection"] == narrowed, "{preview}");
     assert_eq!(relay.database.row(left).await, "0");
 
     relay.database.execute(&events("a", 1)).await;

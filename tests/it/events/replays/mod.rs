@@ -116,6 +116,20 @@ fn effects(entries: &[Seen]) -> usize {
 }
 
 #[actix::test]
+async fn a_replay_that_ends_with_its_preview_leaves_out_later_submissions() {
+    let relay = &TestApp::builder().by_hand().await;
+    with_two_events(relay, "p", 1).await;
+    let replay = |options: &[&str]| {
+        json_of(&relay.database, &[&["events", "--json", "replay", "--problem", "p"], options].concat()).0
+    };
+    let preview = replay(&["--dry-run"]);
+    with_two_events(relay, "p", 1).await;
+    assert_eq!([&preview["events"], &replay(&["--dry-run"])["events"]], [2, 4]);
+    let made = replay(&["--to", preview["selection"]["to"].as_str().unwrap()]);
+    assert_eq!(finished(relay, made["id"].as_str().unwrap().parse().unwrap()).await.events, 2);
+}
+
+#[actix::test]
 async fn a_problems_events_come_again_with_their_ids_in_their_order_and_take_no_second_effect() {
     let relay = &TestApp::builder().by_hand().await;
     let of_p: Vec<String> = with_two_events(relay, "p", 3).await.iter().map(ToString::to_string).collect();
@@ -277,7 +291,8 @@ async fn the_command_line_counts_makes_lists_shows_and_cancels_replays() {
     database.judged(new_submission("one"), "Accepted").await;
     database.publish_the_rest().await;
     let by_problem = ["events", "--json", "replay", "--problem", "problem"];
-    let (counted, code) = json_of(&database, &[&by_problem[..], &["--dry-run"]].concat());
+    let (mut counted, code) = json_of(&database, &[&by_problem[..], &["--dry-run"]].concat());
+    assert_eq!(counted.as_object_mut().unwrap().remove("selection").unwrap()["problem_id"], "problem");
     assert_eq!((counted, code), (json!({"dry_run": true, "selected": 1, "submissions": 1, "events": 1}), 0));
     let keyed = [&by_problem[..], &["--reason", "lost", "--idempotency-key", "k"]].concat();
     let (made, code) = json_of(&database, &keyed);

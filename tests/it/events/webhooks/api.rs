@@ -30,7 +30,8 @@ async fn bad_input_is_refused_with_its_field() {
     for url in [
         "judge.example",
         "ftp://judge.example",
-        "http://u:password1@judge.example",
+        "http://u:password1/@judge.example",
+        "http://u:password1@127.0.0.1",
         "http://judge.example/\0",
         "http://[::1]/",
         "http://LOCALHOST./",
@@ -166,13 +167,6 @@ async fn a_time_range_is_listed_and_repeated_in_pages() {
     };
     let pending = "select count(*), count(due_at) from webhook_deliveries where state = 'pending'";
     assert_eq!(repeat(&Value::Null, true).await["count"], 1_200);
-    let open_ended = json!({"selection": {"state": "delivered"}, "dry_run": true});
-    let narrowed = post(&scene, "/h:repeat", open_ended).await.json()["selection"]["to"].clone();
-    let is_just_after = format!(
-        "select count(*) from event_log having max(logged_at) = '{}'::timestamptz - interval '1 microsecond'",
-        narrowed.as_str().unwrap()
-    );
-    assert_eq!(rows(database, &is_just_after).await.len(), 1, "{narrowed}");
     assert_eq!(rows(database, pending).await, ["0 0"]);
     let first = repeat(&Value::Null, false).await;
     assert_eq!(repeat(&first["next"], false).await, json!({"count": 200, "next": null}));
@@ -184,4 +178,72 @@ async fn a_time_range_is_listed_and_repeated_in_pages() {
         json!([first["items"][0]["event_type"], second["items"][0]["event_type"], second["next"]]),
         json!(["c1", "a1", null])
     );
+}
+
+#[actix::test]
+async fn a_change_with_the_previews_selection_leaves_out_what_started_to_match_later() {
+    for (verb, state) in [("discard", "discarded"), ("repeat", "pending")] {
+        let scene = api().await;
+        let database = &scene.database.client;
+        post(&scene, "", json!({"name": "h", "url": URL})).await;
+        super::log_events(database, "judge", "a1 b1 c1 d1").await;
+        rows(database, DELIVERED).await;
+        rows(database, "update webhook_deliveries set state = 'parked' where aggregate_id in ('b', 'c')").await;
+        let path = format!("/h:{verb}");
+        let preview = post(&scene, &path, json!({"selection": {"state": "parked"}, "dry_run": true})).await.json();
+        assert_eq!(preview["count"], 2);
+        let swap =
+            "update webhook_deliveries set state = case aggregate_id when 'b' then 'delivered' else 'parked' end";
+        rows(database, swap).await;
+        assert_eq!(post(&scene, &path, json!({"selection": preview["selection"]})).await.json()["count"], 1);
+        let states = rows(database, "select state from webhook_deliveries order by position").await;
+        assert_eq!(states, ["parked", "delivered", state, "parked"]);
+    }
+}
+
+#[actix::test]
+async fn a_preview_lists_up_to_5000_positions_and_otherwise_ends_with_its_last_event() {
+    let scene = api().await;
+    let database = &scene.database.client;
+    post(&scene, "", json!({"name": "h", "url": URL})).await;
+    let preview = async |names: &str| {
+        super::log_events(database, "judge", names).await;
+        rows(database, &format!("{DELIVERED} on conflict do nothing")).await;
+        let body = json!({"selection": {"state": "delivered"}, "dry_run": true});
+        post(&scene, "/h:repeat", body).await.json()["selection"].take()
+    };
+    let listed = preview(&["a1"; 5_000].join(" ")).await;
+    let timed = preview("b1").await;
+    assert!(listed["to"].is_null() && timed["positions"].is_null(), "{timed}");
+    preview("c1").await;
+    for (selection, count) in [(listed, 5_000), (timed, 5_001)] {
+        let counted = post(&scene, "/h:repeat", json!({"selection": selection, "dry_run": true})).await;
+        assert_eq!(counted.json()["count"], count);
+    }
+    for positions in [json!([]), json!(["1"]), json!(vec![1; 5_001])] {
+        let answer = post(&scene, "/h:repeat", json!({"selection": {"positions": positions}})).await;
+        assert_eq!(answer.paths(), ["$.selection.positions"]);
+    }
+}
+
+#[actix::test]
+async fn the_shown_url_keeps_its_credentials_but_cannot_take_them_to_another_host() {
+    const SHOWN: &str = "https://***@judge.example/hook";
+    let scene = api().await;
+    let stored =
+        async || rows(&scene.database.client, "select url, coalesce(credentials, '-') from webhook_endpoints").await;
+    let patch = async |body: Value| scene.send("PATCH", "/v1/admin/webhooks/h", ADMIN, &[], body.to_string()).await;
+    post(&scene, "", json!({"name": "h", "url": SHOWN})).await.problem(409);
+    let created = post(&scene, "", json!({"name": "h", "url": "https://me:pass@judge.example/hook"})).await;
+    assert_eq!(created.json()["url"], SHOWN);
+    assert_eq!(patch(json!({"url": SHOWN, "expected": {"url": SHOWN}})).await.status, 200);
+    patch(json!({"url": "https://***@other.example/hook", "details": true})).await.problem(409);
+    assert_eq!(scene.get("/v1/admin/webhooks/h", ADMIN).await.json()["details"], false);
+    assert_eq!(stored().await, [format!("{URL} bWU6cGFzcw==")]);
+
+    assert_eq!(patch(json!({"url": URL})).await.json()["url"], URL);
+    assert_eq!(stored().await, [format!("{URL} -")]);
+    assert_eq!(patch(json!({"url": "https://me:pass@judge.example/hook"})).await.json()["url"], SHOWN);
+    scene.send("DELETE", "/v1/admin/webhooks/h", ADMIN, &[], "").await;
+    assert_eq!(stored().await, [" -"]);
 }

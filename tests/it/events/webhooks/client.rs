@@ -21,7 +21,8 @@ fn client(allow: &str, resolver: Resolver) -> Client {
 }
 
 pub(super) fn request_to(url: String) -> Request {
-    Request { url, id: "id".to_owned(), at: DateTime::UNIX_EPOCH, signature: "v1,x".to_owned(), body: "{}".into() }
+    let (id, signature) = ("id".to_owned(), "v1,x".to_owned());
+    Request { url, credentials: None, id, at: DateTime::UNIX_EPOCH, signature, body: "{}".into() }
 }
 
 fn request(receiver: &Receiver) -> Request {

@@ -1,7 +1,8 @@
 //! The running service with real receivers, managed from the command line.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::process::Command;
+use std::io::{BufRead, BufReader, Write};
+use std::process::{Command, Stdio};
 
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
@@ -96,6 +97,80 @@ async fn another_library_verifies_every_secret_of_a_rotation_and_no_secret_is_sh
     assert!(audit.contains("webhook.rotate"), "{audit}");
     for text in [audit, service.log()] {
         assert!(!text.contains("whsec_") && !text.contains("token=private"), "{text}");
+    }
+}
+
+#[actix::test]
+async fn the_credentials_of_a_url_are_sent_as_a_header_and_never_shown() {
+    const ENCODED: &str = "Z2F0ZWtlZXBlcjpzZXNhbWVALw==";
+    let service = start().await;
+    let database = &service.database.client;
+    let receiver = Receiver::start().await;
+    let url = |login: &str| receiver.url().replace("//", &format!("//{login}@"));
+    let created = run(&service, &format!("webhooks create hook --url {}", url("gatekeeper:sesame%40%2F")), 0).await;
+    assert_eq!(created["url"], url("***"));
+    let echo = async |status| {
+        let received = receiver.next().await;
+        assert_eq!(received.headers["authorization"], format!("Basic {ENCODED}"));
+        assert_eq!(received.headers["host"], format!("127.0.0.1:{}", receiver.port()));
+        received.answer_with(status, "Location: /login?password=sesame\r\n", ENCODED).await
+    };
+    log_events(database, "default", "a1").await;
+    for status in [500, 302, 200] {
+        assert!(verifies(&echo(status).await, &created));
+    }
+    until(database, "select state from webhook_deliveries", "delivered").await;
+    let (tested, _) = tokio::join!(run(&service, "webhooks test hook", 1), echo(401));
+    let mut shown = format!("{created} {tested}");
+    for command in ["webhooks list", "webhooks show hook", "webhooks deliveries hook", "audit"] {
+        shown += &run(&service, command, 0).await.to_string();
+    }
+    shown += &service.log();
+    assert!(["gatekeeper", "sesame", ENCODED].iter().all(|secret| !shown.contains(secret)), "{shown}");
+
+    run(&service, &format!("webhooks set hook --url {}", receiver.url()), 0).await;
+    let (_, plain) = tokio::join!(run(&service, "webhooks test hook", 0), receiver.answer(200));
+    assert!(!plain.headers.contains_key("authorization"));
+}
+
+#[actix::test]
+async fn a_discard_on_the_command_line_can_be_limited_to_its_preview() {
+    let service = start().await;
+    let database = &service.database.client;
+    let receiver = Receiver::start().await;
+    run(&service, &format!("webhooks create hook --url {}", receiver.url()), 0).await;
+    run(&service, "webhooks disable hook", 0).await;
+    log_events(database, "default", "a b c d e").await;
+    until(database, "select count(*) from webhook_deliveries", "5").await;
+    let park = async |aggregates: &str| {
+        let parked = "update webhook_deliveries set state = 'parked', due_at = null";
+        rows(database, &format!("{parked} where aggregate_id ~ '[{aggregates}]'")).await;
+    };
+    let discarded =
+        "select string_agg(aggregate_id, '' order by position) from webhook_deliveries where state = 'discarded'";
+    let discard = "webhooks discard hook --state parked";
+    park("bc").await;
+    let positions = run(&service, discard, 1).await["selection"]["positions"].to_string();
+    park("d").await;
+    run(&service, &format!("{discard} --confirm --position {}", positions.trim_matches(['[', ']'])), 0).await;
+    assert_eq!(rows(database, discarded).await, ["bc"]);
+
+    // `script` gives the command a terminal.
+    for (answer, meanwhile, expected) in [("n", "e", "bc"), ("y", "a", "bcde")] {
+        let mut terminal = Command::new("script")
+            .args(["-qec", &format!("'{}' {discard}", env!("CARGO_BIN_EXE_judge-relay")), "/dev/null"])
+            .env_clear()
+            .env("DATABASE_URL", service.database_url())
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let mut lines = BufReader::new(terminal.stdout.take().unwrap()).lines();
+        assert!(lines.any(|line| line.unwrap().contains("Continue?")));
+        park(meanwhile).await;
+        writeln!(terminal.stdin.as_ref().unwrap(), "{answer}").unwrap();
+        assert_eq!(terminal.wait().unwrap().success(), answer == "y");
+        assert_eq!(rows(database, discarded).await, [expected]);
     }
 }
 

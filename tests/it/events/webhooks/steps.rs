@@ -49,14 +49,16 @@ impl Endpoint {
     }
 
     /// Records answers such as `a1=200 b1=500`, and returns the events that are sent next. 0 is no connection,
-    /// and 507 asks for a pause of an hour.
+    /// 1 is a timeout, and a `!` after the status asks for a pause of an hour.
     async fn step(&mut self, answers: &str) -> String {
         let mut finished = Vec::new();
         for (name, status) in answers.split(' ').filter_map(|answer| answer.split_once('=')) {
             let (_, lease) = self.running.remove(self.running.iter().position(|(one, _)| one == name).expect(name));
+            let (status, pause) = (status.trim_end_matches('!'), status.ends_with('!').then_some(HOUR));
             let outcome = match status.parse().unwrap() {
                 0 => DeliveryOutcome::NotSent,
-                status => DeliveryOutcome::Answered(status, (status == 507).then_some(HOUR)),
+                1 => DeliveryOutcome::NoAnswer,
+                status => DeliveryOutcome::Answered(status, pause),
             };
             let attempt = WebhookAttempt { duration_ms: 1, status: status.parse().ok(), ..Default::default() };
             finished.push(Finished { lease, outcome, attempt });
@@ -170,21 +172,54 @@ async fn a_parked_delivery_is_retried_hourly_and_its_failures_are_not_the_endpoi
 
     endpoint.let_an_hour_pass().await;
     super::log_events(&endpoint.database.client, "t", "a2 a3").await;
-    endpoint.play(&[("", "a2"), ("a2=200", "a3"), ("a3=200", "a1"), ("a1=410", "")]).await;
-    assert_eq!(endpoint.read().await.parked, 1);
-    endpoint.change(EndpointChange::Enable).await;
-    endpoint.play(&[("", "a1"), ("a1=200", "")]).await;
+    endpoint.play(&[("", "a2"), ("a2=200", "a3"), ("a3=200", "a1"), ("a1=200", "")]).await;
     assert_eq!((endpoint.read().await.parked, endpoint.next_step_in().await), (0, None));
 }
 
 #[actix::test]
-async fn a_parked_delivery_does_not_pause_the_endpoint() {
+async fn no_failure_of_a_parked_delivery_slows_down_the_others() {
     let mut endpoint = Endpoint::with_parked_event().await;
-    endpoint.let_an_hour_pass().await;
-    endpoint.play(&[("", "a1"), ("a1=507", "")]).await;
-    assert_eq!(endpoint.read().await.state.as_str(), "active");
-    super::log_events(&endpoint.database.client, "t", "a2").await;
-    endpoint.play(&[("", "a2")]).await;
+    for failure in ["0", "1", "410", "429", "429!", "500!", "503", "503!", "504"] {
+        endpoint.change(EndpointChange::Enable).await;
+        endpoint.play(&[("", "a1")]).await;
+        let pace = endpoint.database.row("select pace::text from webhook_endpoints").await;
+        endpoint.play(&[(&format!("a1={failure}"), "")]).await;
+        assert_eq!(endpoint.database.row("select pace::text from webhook_endpoints").await, pace, "{failure}");
+        assert_eq!(endpoint.read().await.state.as_str(), "active", "{failure}");
+        super::log_events(&endpoint.database.client, "t", "a2 c1 d1").await;
+        endpoint.play(&[("", "a2 c1 d1"), ("a2=200 c1=200 d1=200", "")]).await;
+    }
+    super::log_events(&endpoint.database.client, "t", "e1").await;
+    endpoint.play(&[("", "e1"), ("e1=410", "")]).await;
+    assert_eq!(endpoint.read().await.state.as_str(), "disabled");
+}
+
+#[actix::test]
+async fn a_hanging_parked_retry_only_counts_toward_the_configured_limit() {
+    for (configured, sent) in [(1, ""), (2, "c1"), (3, "c1")] {
+        let mut endpoint = Endpoint::with_parked_event().await;
+        endpoint.rules.concurrency = configured;
+        endpoint.database.execute(r#"update webhook_endpoints set pace = '{"limit": 1}'"#).await;
+        endpoint.let_an_hour_pass().await;
+        endpoint.play(&[("", "a1")]).await;
+        super::log_events(&endpoint.database.client, "t", "c1 d1").await;
+        endpoint.play(&[("", sent)]).await;
+    }
+}
+
+#[actix::test]
+async fn a_rate_limiter_that_rejects_a_parked_delivery_pauses_the_other_parked_ones() {
+    let mut endpoint = Endpoint::with_parked_event().await;
+    let pause = "select extract(epoch from next_step_at - (health ->> 'parked_paused_until')::timestamptz)::int,
+                        next_step_at > now() + interval '1 minute' from webhook_endpoints";
+    let park =
+        "update webhook_deliveries set state = 'parked', parked_until = now() - (100 - position) * interval '1 s'";
+    for (failure, expected) in [("429", "0 f"), ("503!", "0 f"), ("429!", "0 t")] {
+        endpoint.change(EndpointChange::Enable).await;
+        endpoint.database.execute(park).await;
+        endpoint.play(&[("", "a1"), (&format!("a1={failure}"), "")]).await;
+        assert_eq!(endpoint.database.row(pause).await, expected, "{failure}");
+    }
 }
 
 #[actix::test]
@@ -301,7 +336,7 @@ async fn a_rejected_oldest_event_does_not_hide_the_end_of_an_outage() {
 #[actix::test]
 async fn retry_after_and_backoff_wait_and_gone_disables() {
     let mut endpoint = Endpoint::with_events("a1 b1 b2").await;
-    endpoint.play(&[("", "a1 b1"), ("a1=507", ""), ("b1=200", "")]).await;
+    endpoint.play(&[("", "a1 b1"), ("a1=507!", ""), ("b1=200", "")]).await;
     assert!(endpoint.next_step_in().await > Some(3_000.0) && endpoint.read().await.paused_until.is_some());
     assert_eq!(endpoint.read().await.state.as_str(), "paused");
     endpoint.change(EndpointChange::Enable).await;

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use chrono::{DateTime, Utc};
+use chrono::{DateTime, TimeDelta, Utc};
 use judge_relay_protocol::Destination;
 use judge_relay_store::events::event_replays::{Preview, Selection};
 use judge_relay_store::events::own_events::SUBMISSION;
@@ -87,20 +87,24 @@ pub struct Found {
     /// The lowest selected sequence number of each aggregate.
     first: HashMap<(String, String), i64>,
     selected: usize,
+    /// The earliest time that's later than all selected events.
+    pub end: Option<DateTime<Utc>>,
 }
 
 impl Found {
     /// Reads and verifies every file at or below `root`.
     pub fn search(root: &Path, tenant: &str, selection: &Selection) -> anyhow::Result<Found> {
         let (files, mut first, mut selected) = (files::list(root)?, HashMap::new(), HashSet::new());
+        let mut end = None;
         for file in &files {
             for (event, _) in events_in(file, tenant)?.iter().filter(|(event, _)| event.is_in(selection)) {
                 let lowest = first.entry(event.aggregate()).or_insert(event.sequence);
                 *lowest = event.sequence.min(*lowest);
                 selected.insert(event.event_id);
+                end = end.max(event.published_at.map(|at| at + TimeDelta::microseconds(1)));
             }
         }
-        Ok(Found { files, tenant: tenant.to_owned(), first, selected: selected.len() })
+        Ok(Found { files, tenant: tenant.to_owned(), first, selected: selected.len(), end })
     }
 
     /// Their rows, one file at a time. An event may be in several files.

@@ -19,6 +19,7 @@ use super::{WebhookAttempt, decode, set_heads_due};
 use crate::db::sql::{decoded, json_row, sql, sql_file};
 use crate::events::event_log::Payload;
 use crate::reports::search::{conditions, words_for_list};
+use crate::reports::selection::IDS_MAX;
 use crate::schema::{webhook_deliveries as deliveries, webhook_endpoints as endpoints};
 use crate::{OrUnknown, Pool, StoreResult};
 
@@ -99,6 +100,10 @@ json_row! {
 pub struct DeliveryFilter {
     /// Only the delivery at this position. A replayed event has several deliveries.
     pub position: Option<i64>,
+    /// Only the deliveries at these positions. You can list up to 5,000.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(max_items = 5_000)]
+    pub positions: Option<Vec<i64>>,
     /// Only deliveries of this event.
     pub event_id: Option<Uuid>,
     /// Only deliveries for submissions that contain all these words in their external ID, user, problem or contest.
@@ -129,8 +134,9 @@ pub struct RepeatedDeliveries {
     pub count: usize,
     /// Set if more deliveries may match. To continue, resend the request with this value as `after`.
     pub next: Option<i64>,
-    /// Only for a dry run that found something: your selection, ending with the last event that was counted. To leave
-    /// out later events, send it in place of your own.
+    /// Only for a dry run that found something: your selection, narrowed to this preview. To leave out deliveries that
+    /// start to match in the meantime, send it in place of your own. It lists their `positions`. If there are more than
+    /// 5,000, it has a `to` time instead, which only leaves out later events.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub selection: Option<DeliveryFilter>,
 }
@@ -142,6 +148,19 @@ impl DeliveryFilter {
             return Some("must name an event, an aggregate, a state or a time range");
         }
         self.from.zip(self.to).filter(|(from, to)| from >= to).map(|_| "must have `from` before `to`")
+    }
+
+    /// Narrows it to the matches at these ascending positions, so that a change doesn't reach beyond its preview.
+    async fn narrowed_to(
+        &self,
+        connection: &mut AsyncPgConnection,
+        positions: Vec<i64>,
+    ) -> StoreResult<Option<DeliveryFilter>> {
+        if (1..=IDS_MAX).contains(&positions.len()) {
+            return Ok(Some(DeliveryFilter { positions: Some(positions), ..self.clone() }));
+        }
+        let end = time_after(connection, positions.last().copied()).await?;
+        Ok(end.map(|end| DeliveryFilter { to: Some(end), ..self.clone() }))
     }
 
     /// Selects the positions of the matching deliveries. `words` are those of the search.
@@ -160,6 +179,9 @@ impl DeliveryFilter {
             .into_boxed();
         if let Some(position) = self.position {
             query = query.filter(deliveries::position.eq(position));
+        }
+        if let Some(positions) = &self.positions {
+            query = query.filter(deliveries::position.eq_any(positions));
         }
         if !words.is_empty() {
             let tenant = sql::<Bool>("exists (select from (values (").bind::<Text, _>(tenant.to_owned());
@@ -249,8 +271,7 @@ pub async fn change(
         let positions: Vec<i64> = rest.order(deliveries::position).limit(limit).load(connection).await?;
         let count = positions.len();
         if dry_run {
-            let end = time_after(connection, positions.last().copied()).await?;
-            let selection = end.map(|end| DeliveryFilter { to: Some(end), ..filter.clone() });
+            let selection = filter.narrowed_to(connection, positions).await?;
             return Ok(Some(RepeatedDeliveries { count, next: None, selection }));
         }
         let action = match change {
@@ -263,8 +284,10 @@ pub async fn change(
                 "webhook.discard"
             }
         };
-        record_action(connection, target, action, json!({ "count": count, "selection": filter })).await?;
         let next = positions.last().copied().filter(|_| count as i64 == BATCH);
+        // The entry of each batch only lists its own positions.
+        let selection = DeliveryFilter { positions: filter.positions.is_some().then_some(positions), ..filter.clone() };
+        record_action(connection, target, action, json!({ "count": count, "selection": selection })).await?;
         Ok(Some(RepeatedDeliveries { count, next, selection: None }))
     });
     changing.await

@@ -7,6 +7,7 @@ use diesel::{ExpressionMethods, NullableExpressionMethods, OptionalExtension, Qu
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::states::EndpointState;
 use judge_relay_protocol::webhook::delivery::EndpointHealth;
+use judge_relay_protocol::webhook::destination::{Destination, HIDDEN, NoCredentials};
 use judge_relay_protocol::webhook::parse_url;
 use judge_relay_protocol::webhook::secrets::Secrets;
 use serde::{Deserialize, Serialize};
@@ -34,7 +35,7 @@ json_row! {
         pub tenant: String,
         /// The endpoint's name, which is unique within the tenant.
         pub name: String,
-        /// The URL that events are sent to.
+        /// The URL that events are sent to. If it has a user and password, they're shown as `***`.
         pub url: String,
         /// The event types that the endpoint receives. `*` means every type except `SubmissionJudging`.
         pub event_types: Vec<String>,
@@ -93,7 +94,8 @@ impl WebhookEndpoint {
 /// An endpoint's settings. Any fields that you leave out stay unchanged.
 #[derive(Clone, Default, ToSchema)]
 pub struct WebhookSettings {
-    /// The URL that events are sent to.
+    /// The URL that events are sent to. A `USER:PASSWORD@` in it is sent as Basic authentication. To keep the stored
+    /// credentials, write `***@` instead, which only works for the same scheme, host and port.
     pub url: Option<String>,
     /// The event types that the endpoint receives. `*` means every type except `SubmissionJudging`.
     pub event_types: Option<Vec<String>>,
@@ -165,7 +167,7 @@ async fn load(
     tenant: Option<&str>,
     name: Option<&str>,
 ) -> StoreResult<Vec<WebhookEndpoint>> {
-    let query = sql_file!("endpoints.sql", tenant, name);
+    let query = sql_file!("endpoints.sql", tenant, name, hidden = HIDDEN);
     query.load::<Value>(connection).await?.into_iter().map(decode).collect()
 }
 
@@ -183,8 +185,8 @@ async fn change_in(
     target: Target<'_>,
     change: &EndpointChange,
 ) -> StoreResult<Answered<WebhookEndpoint>> {
-    if let EndpointChange::Create(_) = change
-        && let Err(refusal) = insert(connection, target).await?
+    if let EndpointChange::Create(settings) = change
+        && let Err(refusal) = insert(connection, target, settings).await?
     {
         return reject(connection, target, change, refusal).await;
     }
@@ -194,7 +196,7 @@ async fn change_in(
     let details = match change {
         EndpointChange::Create(settings) => {
             secret = rotate(connection, id, now, 0).await?.ok();
-            apply(connection, id, target.tenant, now, settings).await?
+            apply(connection, id, target.tenant, settings).await?
         }
         EndpointChange::Update(settings) => {
             if let Some(expected) = &settings.expected {
@@ -203,7 +205,12 @@ async fn change_in(
                     return reject(connection, target, change, changed.to_string()).await;
                 }
             }
-            apply(connection, id, target.tenant, now, settings).await?
+            if let Some(url) = &settings.url
+                && let Err(refusal) = change_url(connection, id, now, url).await?
+            {
+                return reject(connection, target, change, refusal.to_string()).await;
+            }
+            apply(connection, id, target.tenant, settings).await?
         }
         EndpointChange::Enable => {
             row().set(endpoints::disabled_reason.eq(None::<&str>)).execute(connection).await?;
@@ -230,8 +237,8 @@ async fn change_in(
     };
     let endpoint = load(connection, Some(target.tenant), Some(target.name)).await?.pop();
     if let EndpointChange::Delete = change {
-        let erased = (endpoints::deleted_at.eq(now), endpoints::secrets.eq(json!([])), endpoints::url.eq(""));
-        row().set(erased).execute(connection).await?;
+        row().set((endpoints::deleted_at.eq(now), endpoints::secrets.eq(json!([])))).execute(connection).await?;
+        set_destination(connection, id, &Destination::default()).await?;
         subscribe_to_judging(connection, id, target.tenant, false).await?;
     }
     record_action(connection, target, change.action(), details).await?;
@@ -278,8 +285,16 @@ pub(super) async fn record_action(
     audit::record(connection, &action).await
 }
 
-/// Inserts a row with the default settings, and no URL or secret yet.
-async fn insert(connection: &mut AsyncPgConnection, target: Target<'_>) -> StoreResult<Result<(), String>> {
+/// Inserts a row with its URL and the default settings, but no secret yet.
+async fn insert(
+    connection: &mut AsyncPgConnection,
+    target: Target<'_>,
+    settings: &WebhookSettings,
+) -> StoreResult<Result<(), String>> {
+    let destination = match Destination::default().changed_to(settings.url.as_deref().unwrap_or_default()) {
+        Ok(destination) => destination,
+        Err(refusal) => return Ok(Err(refusal.to_string())),
+    };
     let one_at_a_time = sql!(
         "select pg_advisory_xact_lock(hashtextextended('judge-relay webhooks ' || {tenant}, 0))",
         tenant = target.tenant
@@ -293,8 +308,9 @@ async fn insert(connection: &mut AsyncPgConnection, target: Target<'_>) -> Store
     if names.len() >= PER_TENANT_MAX {
         return Ok(Err(format!("the tenant already has {PER_TENANT_MAX} endpoints; delete one first")));
     }
+    let id = Uuid::now_v7();
     let row = (
-        endpoints::id.eq(Uuid::now_v7()),
+        endpoints::id.eq(id),
         endpoints::tenant.eq(target.tenant),
         endpoints::name.eq(target.name),
         endpoints::url.eq(""),
@@ -304,25 +320,48 @@ async fn insert(connection: &mut AsyncPgConnection, target: Target<'_>) -> Store
         endpoints::position.eq(sql::<BigInt>("(select position from event_log_head)")),
     );
     diesel::insert_into(endpoints::table).values(row).execute(connection).await?;
-    Ok(Ok(()))
+    set_destination(connection, id, &destination).await.map(Ok)
 }
 
-/// Returns the settings for the audit log. Viewers read that, so it omits the URL's path and query, which may hold a token.
+async fn change_url(
+    connection: &mut AsyncPgConnection,
+    id: Uuid,
+    now: DateTime<Utc>,
+    new_url: &str,
+) -> StoreResult<Result<(), NoCredentials>> {
+    let read = sql!("select url, credentials from webhook_endpoints where id = {id}", id);
+    let (url, credentials): (String, Option<String>) = read.get_result(connection).await?;
+    let stored = Destination { url, credentials };
+    match stored.changed_to(new_url) {
+        Ok(new) if new != stored => {
+            set_destination(connection, id, &new).await?;
+            retry_now(connection, id, now).await.map(Ok)
+        }
+        unchanged => Ok(unchanged.map(drop)),
+    }
+}
+
+/// Also drops the leases, so that late answers from the old destination are ignored.
+async fn set_destination(connection: &mut AsyncPgConnection, id: Uuid, destination: &Destination) -> StoreResult<()> {
+    let update = sql!(
+        "update webhook_endpoints set url = {url}, credentials = {credentials}, leases = '[]' where id = {id}",
+        id,
+        url = &destination.url,
+        credentials = &destination.credentials
+    );
+    update.execute(connection).await?;
+    Ok(())
+}
+
+/// Saves the settings other than the URL, and returns them all for the audit log. Viewers read that, so it only gets the
+/// URL's origin. The path and query may hold a token.
 async fn apply(
     connection: &mut AsyncPgConnection,
     id: Uuid,
     tenant: &str,
-    now: DateTime<Utc>,
     settings: &WebhookSettings,
 ) -> StoreResult<Value> {
     let row = || diesel::update(endpoints::table.find(id));
-    if let Some(url) = &settings.url {
-        // Without their leases, late answers from the old URL are ignored.
-        let moved = row().filter(endpoints::url.ne(url)).set((endpoints::url.eq(url), endpoints::leases.eq(json!([]))));
-        if moved.execute(connection).await? > 0 {
-            retry_now(connection, id, now).await?;
-        }
-    }
     if let Some(types) = &settings.event_types {
         row().set(endpoints::event_types.eq(types)).execute(connection).await?;
         subscribe_to_judging(connection, id, tenant, types.iter().any(|name| name == JUDGING)).await?;

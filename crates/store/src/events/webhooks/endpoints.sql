@@ -1,6 +1,8 @@
 -- The endpoints of a tenant with this name; null means any. No secret leaves the database here.
+-- `hidden` takes the place of the credentials in the URL.
 select jsonb_build_object(
-    'tenant', tenant, 'name', name, 'url', url, 'event_types', event_types, 'details', details, 'created_at', created_at,
+    'tenant', tenant, 'name', name, 'event_types', event_types, 'details', details, 'created_at', created_at,
+    'url', case when credentials is null then url else regexp_replace(url, '://', '://' || {hidden} || '@') end,
     'state', case when disabled_reason is not null then 'disabled'
                   when health ->> 'probe_at' is not null or (health ->> 'failures')::integer >= 3 then 'failing'
                   when paused_until is not null then 'paused'

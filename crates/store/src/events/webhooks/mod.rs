@@ -29,9 +29,10 @@ pub struct WebhookAttempt {
     pub status: Option<u16>,
     /// Why the request failed. Null if the response was a 2xx.
     pub error: Option<String>,
-    /// The first 256 bytes of a failed response's body, with control characters escaped. Null if there wasn't a body.
+    /// The first 256 bytes of a failed response's body, with control characters escaped. Null if there wasn't a body,
+    /// or if the URL has credentials, which the response could quote.
     pub answer: Option<String>,
-    /// The first 256 bytes of a redirect's `Location` header, escaped in the same way as `answer`.
+    /// The first 256 bytes of a redirect's `Location` header, escaped or left out in the same way as `answer`.
     pub location: Option<String>,
     /// True if the failed response came from an address that isn't public. In that case, only the environment's
     /// administrator can see `answer` and `location`.

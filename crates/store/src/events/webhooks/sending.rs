@@ -64,8 +64,10 @@ json_row! {
         pub id: Uuid,
         pub tenant: String,
         pub name: String,
-        /// Its URL.
+        /// Its URL, without a user or password.
         pub url: String,
+        /// What follows `Basic` in the `Authorization` header.
+        pub credentials: Option<String>,
         /// Does it get complete verdicts?
         pub details: bool,
         pub secrets: Secrets,
@@ -97,7 +99,7 @@ pub struct Lease {
     owner: Uuid,
     until: DateTime<Utc>,
     start: RequestStart,
-    /// The endpoint's requests when this one began, itself included.
+    /// The endpoint's requests when this one began, including itself but not the retry of a parked delivery.
     #[serde(default)]
     in_flight: u32,
 }
@@ -139,7 +141,9 @@ async fn step_in(
     set_heads_due(connection, id, &changed, true).await?;
     step.endpoint.drop_lost_leases(sender);
     let max = step.endpoint.concurrency_max.unwrap_or(u32::MAX).min(sender.rules.concurrency as u32);
-    let concurrency = step.endpoint.pace.concurrency(max, step.endpoint.leases.len() as u32);
+    // A parked retry may hang, so it doesn't take a place within the pace's limit, only within the configured one.
+    let room = max.saturating_sub(step.endpoint.is_retrying_parked().into());
+    let concurrency = step.endpoint.pace.concurrency(max, step.endpoint.in_flight()).min(room);
     let rules = DeliveryRules { concurrency: concurrency as usize, ..*sender.rules };
     let next_due = match step.endpoint.disabled_reason {
         None => step.lease_deliveries(connection, &Sender { rules: &rules, ..*sender }).await?,
@@ -172,7 +176,6 @@ impl Step {
             };
             let (duration, is_retry) = (Duration::from_millis(attempt.duration_ms), tries.requests > 0);
             let sample = PaceSample { outcome: *outcome, duration, in_flight: lease.in_flight, is_retry };
-            endpoint.pace.record(sample, sender.timeout, endpoint.now);
             let random = judge_relay_base::jitter::fraction();
             let (health, now) = (&mut endpoint.health, endpoint.now);
             let (old_state, decision) = match parked_until {
@@ -182,6 +185,9 @@ impl Step {
                     health.record(sender.rules, &mut tries, lease.start, *outcome, now, random),
                 ),
             };
+            if parked_until.is_none() || decision == DeliveryDecision::Delivered {
+                endpoint.pace.record(sample, sender.timeout, now);
+            }
             let (state, due_at) = match decision {
                 DeliveryDecision::Delivered => (DeliveryState::Delivered, None),
                 DeliveryDecision::Park(until) => (DeliveryState::Parked, Some(until)),
@@ -215,7 +221,7 @@ impl Step {
     ) -> StoreResult<Option<DateTime<Utc>>> {
         let endpoint = &self.endpoint;
         let next_start = endpoint.pace.wait_until(endpoint.now);
-        let (wanted, heads) = match endpoint.health.select(sender.rules, endpoint.leases.len(), endpoint.now) {
+        let (wanted, heads) = match endpoint.health.select(sender.rules, endpoint.in_flight() as usize, endpoint.now) {
             HeadSelection::Wait(until) => return Ok(Some(until)),
             _ if next_start.is_some() => return Ok(next_start),
             HeadSelection::Due(0) => return Ok(None),
@@ -259,15 +265,15 @@ impl Step {
         sender: &Sender<'_>,
     ) -> StoreResult<Option<DateTime<Utc>>> {
         let SendingEndpoint { id, health, leases, now, .. } = &self.endpoint;
-        let mut in_flight = leases.iter().filter_map(|lease| lease.head.as_ref());
-        if health.probe_at.is_some() || in_flight.any(|head| head.parked_until.is_some()) {
+        if health.probe_at.is_some() || self.endpoint.is_retrying_parked() {
             return Ok(None);
         }
         let query = sql_file!("next_parked.sql", endpoint = *id, leases = json!(leases));
         let Some(row) = query.load::<Value>(connection).await?.pop() else { return Ok(None) };
         let parked: DeliveryHead = decode(row)?;
-        if parked.parked_until > Some(*now) {
-            return Ok(parked.parked_until);
+        let due_at = parked.parked_until.max(health.parked_paused_until);
+        if due_at > Some(*now) {
+            return Ok(due_at);
         }
         self.lease(sender, parked.event_id, Some(parked));
         Ok(None)
@@ -276,7 +282,7 @@ impl Step {
     fn lease(&mut self, sender: &Sender<'_>, event_id: Uuid, head: Option<DeliveryHead>) {
         let position = head.as_ref().map_or(0, |head| head.position);
         let (until, start) = (self.endpoint.now + sender.lease, self.endpoint.health.start(position));
-        let in_flight = self.endpoint.leases.len() as u32 + 1;
+        let in_flight = self.endpoint.in_flight() + 1;
         let lease = Lease { id: Uuid::new_v4(), event_id, head, owner: sender.instance, until, start, in_flight };
         if lease.head.is_some() {
             self.endpoint.pace.start(self.endpoint.now);
@@ -287,6 +293,15 @@ impl Step {
 }
 
 impl SendingEndpoint {
+    fn is_retrying_parked(&self) -> bool {
+        self.leases.iter().filter_map(|lease| lease.head.as_ref()).any(|head| head.parked_until.is_some())
+    }
+
+    /// The requests in flight, apart from the retry of a parked delivery.
+    fn in_flight(&self) -> u32 {
+        self.leases.len() as u32 - u32::from(self.is_retrying_parked())
+    }
+
     /// A disabled endpoint gets deliveries too, so that its backlog and its losses can be seen.
     async fn copy_events(&mut self, connection: &mut AsyncPgConnection) -> StoreResult<Vec<i64>> {
         let statement = sql_file!(
