@@ -40,6 +40,10 @@ fn the_document_has_every_address_of_the_service_and_no_other() {
     assert_eq!(documented(), served.chain(callbacks).collect());
 }
 
+fn needs_token(path: &str) -> bool {
+    path == "/metrics" || (path.starts_with("/v1/") && !path.ends_with("/live"))
+}
+
 #[actix::test]
 async fn every_documented_address_is_served() {
     let scene = api().await;
@@ -54,8 +58,7 @@ async fn every_documented_address_is_served() {
             answer.status != 405 && kind != Some(json!("urn:judge-relay:no-such-route")),
             "{method} {path}: {answer:?}"
         );
-        let needs_token = path.starts_with("/v1/") && !path.ends_with("/live");
-        assert_eq!(answer.status == 401, needs_token, "{method} {path}: {answer:?}");
+        assert_eq!(answer.status == 401, needs_token(&path), "{method} {path}: {answer:?}");
     }
 }
 
@@ -74,7 +77,7 @@ async fn the_document_is_whole() {
             let is_described = operation["summary"].as_str().is_some_and(|summary| !summary.is_empty());
             assert!(is_described, "{method} {path}");
             let has_security = operation.get("security").is_some();
-            assert_eq!(has_security, path.starts_with("/v1/") && !path.ends_with("/live"), "{method} {path}");
+            assert_eq!(has_security, needs_token(path), "{method} {path}");
         }
     }
 }

@@ -162,6 +162,7 @@ impl Caller {
             _ if self.role.is_empty() => Some(401),
             needs if !self.may(needs) => Some(403),
             "control" => None,
+            _ if route.path.ends_with("/metrics") => (self.tenant != "judge").then_some(403),
             // A loss concerns all tenants; each sees its own part.
             _ if route.path.contains("data-losses") => None,
             _ if route.path.ends_with("users:reinstate") => (self.tenant != "judge").then_some(404),
