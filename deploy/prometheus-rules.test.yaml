@@ -546,6 +546,17 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelayGroupFillsRedis", name="events/backend"}', value: 1 }
+  - name: JudgeRelayEventGap
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_event_gaps_open', values: '0x20 1x20' }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 19m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayEventGap"}', value: 1 }
   - name: JudgeRelayLedgerHole
     interval: 1m
     input_series:

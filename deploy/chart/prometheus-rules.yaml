@@ -160,6 +160,16 @@ groups:
             The stream's new events are waiting in PostgreSQL. Get the group's consumers to read and acknowledge their
             events, remove the group with XGROUP DESTROY if nobody uses it, or raise maxmemory.
 
+      - alert: JudgeRelayEventGap
+        expr: max(judge_relay_event_gaps_open) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: The consumers of a Redis stream are missing events
+          action: >-
+            Redis lost events that can't be resent, or own events expired before they reached their stream.
+            "judge-relay status" shows the period and how to send its events.
+
       - alert: JudgeRelayDeadLetters
         expr: max by (cause) (judge_relay_dead_letters_open) > 0
         for: 1m

@@ -13,7 +13,8 @@ alter table consumer_groups
 -- For `own-events`: the own events after this position of the event log aren't in the stream yet.
 alter table stream_marks add column copied_through bigint;
 
--- A row stays until an operator acknowledges it.
+-- A row stays until an operator acknowledges it. It gets a new ID when its period grows, so that nobody acknowledges
+-- more than they've seen.
 create table missed_events (
     id uuid primary key default gen_random_uuid(),
     stream text collate "C" not null,

@@ -86,7 +86,9 @@ pub(super) fn data_loss(arguments: &Arguments) -> ExitCode {
 }
 
 fn unknown(id: Uuid) -> CommandOutput {
-    refused(format!("There is no data loss {id}; `judge-relay data-loss list` shows the ids."))
+    refused(format!(
+        "There's no data loss with the ID {id}. To see the current IDs, run `judge-relay status` or `judge-relay data-loss list`."
+    ))
 }
 
 fn summary(loss: &DataLoss) -> String {

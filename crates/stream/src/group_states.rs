@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use judge_relay_protocol::Destination;
+use uuid::Uuid;
 
 use super::error::classify;
 use super::{StreamResult, Streams, scripts};
@@ -22,12 +23,14 @@ pub struct GroupState {
     pub unread_age: Option<Duration>,
     /// The age of the oldest entry in the stream that it hasn't acknowledged.
     pub unacknowledged_age: Option<Duration>,
+    /// That entry's event.
+    pub unacknowledged_event: Option<Uuid>,
     /// Whether that's the stream's first entry, so that nothing can be trimmed early.
     pub holds_first_entry: bool,
 }
 
 /// The script's row for a group, in the order of the fields.
-type Row = (Vec<u8>, u64, Option<u64>, String, Option<u64>, Option<u64>, bool);
+type Row = (Vec<u8>, u64, Option<u64>, String, Option<u64>, Option<u64>, Vec<u8>, bool);
 
 impl Streams {
     /// A stream's groups. There are none if the stream is missing.
@@ -39,22 +42,19 @@ impl Streams {
     pub(super) async fn groups_counting(&self, stream: &Destination, limit: usize) -> StreamResult<Vec<GroupState>> {
         let key = self.key(stream);
         let mut call = scripts::GROUPS.prepare_invoke();
-        call.key(&key).key(format!("{key}:lag-surplus")).arg(limit);
+        call.key(&key).key(format!("{key}:lags")).arg(limit);
         let mut connection = self.connection().await?;
         let rows: Vec<Row> = call.invoke_async(&mut **connection).await.map_err(|error| classify(error, &key))?;
         let state =
-            |(name, pending, unread, last_delivered_id, unread_ms, unacknowledged_ms, holds_first_entry): Row| {
-                let [unread_age, unacknowledged_age] =
-                    [unread_ms, unacknowledged_ms].map(|ms| ms.map(Duration::from_millis));
-                GroupState {
-                    name,
-                    pending,
-                    unread,
-                    last_delivered_id,
-                    unread_age,
-                    unacknowledged_age,
-                    holds_first_entry,
-                }
+            |(name, pending, unread, last_delivered_id, unread_ms, oldest_ms, event, holds_first): Row| GroupState {
+                name,
+                pending,
+                unread,
+                last_delivered_id,
+                unread_age: unread_ms.map(Duration::from_millis),
+                unacknowledged_age: oldest_ms.map(Duration::from_millis),
+                unacknowledged_event: Uuid::try_parse_ascii(&event).ok(),
+                holds_first_entry: holds_first,
             };
         Ok(rows.into_iter().map(state).collect())
     }

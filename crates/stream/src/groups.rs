@@ -20,10 +20,6 @@ pub struct RestoredGroups {
 }
 
 impl Streams {
-    pub(super) fn marks_key(&self, stream: &Destination) -> String {
-        format!("{}:groups", self.key(stream))
-    }
-
     /// Recreates the `known` groups that Redis has lost, at the start of their stream. It doesn't create the stream.
     pub async fn restore_groups(
         &self,
@@ -32,7 +28,7 @@ impl Streams {
     ) -> StreamResult<RestoredGroups> {
         let key = self.key(stream);
         let mut call = scripts::RESTORE_GROUPS.prepare_invoke();
-        call.key(&key).key(self.marks_key(stream)).arg(GROUP).arg(known);
+        call.key(&key).key(format!("{key}:groups")).arg(GROUP).arg(known);
         let mut connection = self.connection().await?;
         let (all, recreated) = call.invoke_async(&mut **connection).await.map_err(|error| classify(error, &key))?;
         Ok(RestoredGroups { all, recreated })

@@ -161,10 +161,6 @@ impl Streams {
     pub async fn create(&self, destination: &Destination) -> StreamResult<()> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
-        if *destination == Destination::EVENTS {
-            // If the marks have outlived the stream, its groups would look as if they'd been deleted on purpose.
-            connection.del::<_, ()>(self.marks_key(destination)).await.map_err(|error| classify(error, &key))?;
-        }
         let created: Result<(), RedisError> = connection.xgroup_create_mkstream(&key, GROUP, "0").await;
         match created {
             Err(error) if error.code() != Some("BUSYGROUP") => return Err(classify(error, &key)),

@@ -222,25 +222,42 @@ return counts
 /// Marks the groups of a stream, and recreates the known ones that have no mark. Returns the groups that still count,
 /// and the recreated ones. It works when Redis is full. KEYS: the stream and its marks. ARGV: our own group, then the
 /// known ones.
+///
+/// A mark holds the time of an entry, or 0 while there's none. If it's older than everything that the stream has ever
+/// contained, it's left over from a deleted stream and doesn't count.
 pub(super) static RESTORE_GROUPS: LazyLock<Script> = LazyLock::new(|| {
     with_shebang(
         "#!lua flags=allow-oom",
         r"
-local function is_marked(name) return call('HMGET', KEYS[2], name)[1] end
 local has_stream, all, recreated = call('EXISTS', KEYS[1]) == 1, {}, {}
+local oldest, newest = math.huge, '0'
+if has_stream then
+  local row, info = call('XINFO', 'STREAM', KEYS[1]), {}
+  for i = 1, #row, 2 do info[row[i]] = row[i + 1] end
+  newest = string.match(info['last-generated-id'], '^%d+')
+  if info['length'] < info['entries-added'] then
+    oldest = 0
+  elseif info['first-entry'] then
+    oldest = tonumber(string.match(info['first-entry'][1], '^%d+'))
+  end
+end
+local function mark(name)
+  local time = tonumber(call('HMGET', KEYS[2], name)[1] or '')
+  return time and (time == 0 or time >= oldest) and time
+end
 for _, row in ipairs(has_stream and call('XINFO', 'GROUPS', KEYS[1]) or {}) do
   local group = {}
   for i = 1, #row, 2 do group[row[i]] = row[i + 1] end
   if group['name'] ~= ARGV[1] then
-    if not is_marked(group['name']) then call('HSET', KEYS[2], group['name'], 1) end
+    if (mark(group['name']) or 0) == 0 then call('HSET', KEYS[2], group['name'], newest) end
     all[#all + 1] = group['name']
   end
 end
 for i = 2, #ARGV do
-  if not has_stream or not is_marked(ARGV[i]) then
+  if not mark(ARGV[i]) then
     if has_stream then
       call('XGROUP', 'CREATE', KEYS[1], ARGV[i], 0)
-      call('HSET', KEYS[2], ARGV[i], 1)
+      call('HSET', KEYS[2], ARGV[i], newest)
       recreated[#recreated + 1] = ARGV[i]
     end
     all[#all + 1] = ARGV[i]
@@ -251,37 +268,47 @@ return {all, recreated}
     )
 });
 
-/// Returns a row for each group of a stream. KEYS: the stream, and a hash with the surplus of each group's `lag`. ARGV:
-/// the most unread entries to count.
+/// Returns a row for each group of a stream. KEYS: the stream, and a hash with a note for each group. ARGV: the most
+/// unread entries to count.
 ///
 /// Redis's `lag` keeps including the entries that expired before the group read them, and a consumer can set it to
-/// anything. So whenever the true number is cheap to get, the script notes the difference and subtracts it later.
+/// anything. So whenever the true number is known, the script notes the surplus and how many entries the group has
+/// passed. That surplus holds until more entries than that have been removed, because the group may have skipped some.
 pub(super) static GROUPS: LazyLock<Script> = LazyLock::new(|| {
     script(
         r"
 local key, rows = KEYS[1], {}
 if call('EXISTS', key) == 0 then return rows end
-local now, length, first = call('TIME'), call('XLEN', key), call('XRANGE', key, '-', '+', 'COUNT', 1)[1]
+local function fields(row)
+  local named = {}
+  for i = 1, #row, 2 do named[row[i]] = row[i + 1] end
+  return named
+end
+local now, info = call('TIME'), fields(call('XINFO', 'STREAM', key))
+local first, length, added = info['first-entry'], info['length'], info['entries-added']
 local function age(entry)
   return entry and math.max(now[1] * 1000 + math.floor(now[2] / 1000) - string.match(entry[1], '^%d+'), 0) or false
 end
 for _, row in ipairs(call('XINFO', 'GROUPS', key)) do
-  local group = {}
-  for i = 1, #row, 2 do group[row[i]] = row[i + 1] end
+  local group = fields(row)
   local name, last, lag = group['name'], group['last-delivered-id'], group['lag']
   -- This fails for the highest possible ID, after which there's nothing to read.
   local entries = try_call('XRANGE', key, '(' .. last, '+', 'COUNT', ARGV[1])
-  local oldest = first and call('XPENDING', key, name, first[1], '+', 1)[1] or entries[1]
   local unread = #entries < tonumber(ARGV[1]) and #entries or entries[1][1] == first[1] and length
-  local surplus = tonumber(call('HMGET', KEYS[2], name)[1] or 0)
-  if lag and unread and lag - unread ~= surplus then
-    -- A full or read-only Redis refuses this, but must still be reported on.
-    try_call('HSET', KEYS[2], name, lag - unread)
-  elseif lag and not unread and lag - surplus >= #entries and lag - surplus < length then
-    unread = lag - surplus
+  local note = call('HMGET', KEYS[2], name)[1] or '0 0'
+  local surplus, passed = string.match(note, '(%S+) (%S+)')
+  if lag and not unread and added - length <= tonumber(passed) then
+    local rest = lag - surplus
+    unread = rest >= #entries and rest < length and rest <= added - passed and rest
   end
+  local update = lag and unread and string.format('%.0f %.0f', lag - unread, added - unread)
+  -- A full or read-only Redis refuses this, but must still be reported on.
+  if update and update ~= note then try_call('HSET', KEYS[2], name, update) end
+  local pending = first and call('XPENDING', key, name, first[1], '+', 1)[1]
+  local oldest = pending and call('XRANGE', key, pending[1], '+', 'COUNT', 1)[1] or entries[1]
+  local event_id = oldest and fields(oldest[2])['event_id'] or ''
   local holds_first = oldest and oldest[1] == first[1] and 1 or 0
-  rows[#rows + 1] = {name, group['pending'], unread, last, age(entries[1]), age(oldest), holds_first}
+  rows[#rows + 1] = {name, group['pending'], unread, last, age(entries[1]), age(oldest), event_id, holds_first}
 end
 return rows
 ",

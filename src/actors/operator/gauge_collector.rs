@@ -131,6 +131,7 @@ fn clear_tables(metrics: &Metrics) {
     metrics.outbox_quarantined.set(f64::NAN);
     metrics.outbox_held.set(f64::NAN);
     metrics.data_losses_open.set(f64::NAN);
+    metrics.event_gaps_open.set(f64::NAN);
     metrics.controller_silent_seconds.set(f64::NAN);
     metrics.controller_failing_seconds.set(f64::NAN);
 }
@@ -170,6 +171,7 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
             "attempts" => metrics.attempts_live.with_label_values(&[label]).set(*value),
             "dead_letters" => metrics.dead_letters_open.with_label_values(&[label]).set(*value),
             "data_losses" => metrics.data_losses_open.set(*value as f64),
+            "event_gaps" => metrics.event_gaps_open.set(*value as f64),
             _ => metrics.outbox_quarantined.set(*value as f64),
         }
     }

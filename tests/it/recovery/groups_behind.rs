@@ -96,6 +96,32 @@ async fn a_group_that_recreates_itself_before_its_position_is_known_gets_everyth
 }
 
 #[actix::test]
+async fn a_consumer_that_recreates_a_deleted_stream_does_not_hide_the_loss_from_another_group() {
+    let site = Site::start().await;
+    let old = site.old_verdict(9).await;
+    site.group("eager", 1, &[0]).await;
+    site.group("away", 0, &[]).await;
+    site.settle().await;
+    site.run::<()>(&format!("DEL {EVENTS}")).await;
+    site.group("eager", 0, &[]).await;
+    site.settle().await;
+    site.assert_stream_has(&[&old]).await;
+    assert_eq!(site.groups(EVENTS).await, ["away 0-0", "eager 0-0"]);
+}
+
+#[actix::test]
+async fn a_position_does_not_pass_its_event_when_the_clocks_disagree() {
+    let site = Site::start().await;
+    let old = site.old_verdict(9).await;
+    site.database.execute("update outbox_events set published_at = published_at - interval '1 hour'").await;
+    site.group("behind", 0, &[]).await;
+    site.settle().await;
+    site.run::<()>("FLUSHALL").await;
+    site.settle().await;
+    site.assert_stream_has(&[&old]).await;
+}
+
+#[actix::test]
 async fn an_old_snapshot_gets_only_the_events_that_it_lacks() {
     let site = Site::start().await;
     let (saved, lost) = (site.old_verdict(9).await, site.old_verdict(8).await);
@@ -138,6 +164,9 @@ async fn events_beyond_the_retention_are_reported_until_an_operator_acknowledges
     site.group("behind", 0, &[]).await;
     site.group("idle", 1, &[0]).await;
     site.settle().await;
+    site.database.execute("update stream_marks set history = 'a former master' where destination = 'events'").await;
+    site.settle().await;
+    assert_eq!(stored_notices(&site.database).await, [], "this restart lost nothing");
     // The service was stopped for so long that this position is beyond the retention too, but no event is.
     let stopped =
         "update consumer_groups set acknowledged_until = now() - interval '168 hours 30 minutes' where name = 'idle'";

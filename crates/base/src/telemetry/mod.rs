@@ -74,6 +74,8 @@ metrics! {
     redis_failing: IntGaugeVec ["cause"],
     /// Data losses that nobody has acknowledged yet.
     data_losses_open: Gauge,
+    /// Periods whose events a Redis stream's consumers have missed, or can't be resent for lack of memory.
+    event_gaps_open: Gauge,
     /// 1 while more than one PostgreSQL server is accepting writes.
     several_primaries: IntGauge,
     /// 1 while this replica is waiting for you to declare whether the database is the original or a copy.

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use chrono::{DateTime, Utc};
 use diesel_async::RunQueryDsl;
+use uuid::Uuid;
 
 use crate::db::sql::{column, sql, sql_file};
 use crate::delivery::outbox::milliseconds;
@@ -22,6 +23,24 @@ pub struct GroupPosition {
     pub awaits_resend: bool,
     /// The database's time when this was read.
     pub read_at: DateTime<Utc>,
+}
+
+/// A group's position according to Redis.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SeenPosition {
+    pub name: Vec<u8>,
+    pub acknowledged_until: DateTime<Utc>,
+    /// The oldest event that it hasn't acknowledged.
+    pub next_event: Option<Uuid>,
+}
+
+/// How far back lost events can be resent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Reach {
+    /// Both the stream and the outbox keep events for this long.
+    pub kept: Duration,
+    /// The outbox keeps them for this long, or forever.
+    pub stored: Option<Duration>,
 }
 
 /// The period that's left to compare, for all groups together.
@@ -47,15 +66,18 @@ pub async fn list(pool: &Pool) -> StoreResult<Vec<GroupPosition>> {
     Ok(statement.load(&mut pool.get().await?).await?.into_iter().map(group).collect())
 }
 
-/// Stores new positions, unless a loss is open and may still need the old ones.
-pub async fn store(pool: &Pool, positions: &[(Vec<u8>, DateTime<Utc>)]) -> StoreResult<()> {
+/// Stores new positions, unless a loss is open and may still need the old ones. A position never passes its event, even
+/// if a clock has jumped.
+pub async fn store(pool: &Pool, positions: &[SeenPosition]) -> StoreResult<()> {
     let statement = sql!(
-        "update consumer_groups g set acknowledged_until = seen.until
-         from unnest({names}::bytea[], {times}::timestamptz[]) as seen (name, until)
+        "update consumer_groups g
+         set acknowledged_until = least(seen.until, (select published_at from outbox_events where event_id = seen.event))
+         from unnest({names}::bytea[], {times}::timestamptz[], {events}::uuid[]) as seen (name, until, event)
          where g.stream = 'events' and g.name = seen.name
              and not exists (select from stream_losses where stream = 'events' and recovered_at is null)",
-        names = column(positions, |(name, _)| &name[..]),
-        times = column(positions, |(_, until)| *until)
+        names = column(positions, |seen| &seen.name[..]),
+        times = column(positions, |seen| seen.acknowledged_until),
+        events = column(positions, |seen| seen.next_event)
     );
     statement.execute(&mut pool.get().await?).await?;
     Ok(())
@@ -69,13 +91,12 @@ pub async fn note_loss(pool: &Pool, until: DateTime<Utc>, unknown_age: Duration)
     Ok(())
 }
 
-/// Moves whatever is older than `kept` from the lost periods to `missed_events`, and returns the period that's left.
-/// `may_be_deleted` says that retention may have deleted older events that the stream would still have.
-pub async fn lost_period(pool: &Pool, kept: Duration, may_be_deleted: bool) -> StoreResult<Option<LostPeriod>> {
+/// Cuts off the part of the lost periods that's out of reach, and returns the period that's left. That part goes to
+/// `missed_events`, unless the stream still has events that are as old.
+pub async fn lost_period(pool: &Pool, reach: Reach, has_old_events: bool) -> StoreResult<Option<LostPeriod>> {
     let mut connection = pool.get().await?;
-    sql_file!("group_positions_expire.sql", kept_ms = milliseconds(kept), may_be_deleted)
-        .execute(&mut connection)
-        .await?;
+    let (kept_ms, stored_ms) = (milliseconds(reach.kept), reach.stored.map(milliseconds));
+    sql_file!("group_positions_expire.sql", kept_ms, stored_ms, has_old_events).execute(&mut connection).await?;
     let statement = sql!(
         "select lost_from, lost_until, lacks_room from consumer_groups
          where lost_from is not null order by lost_from limit 1"

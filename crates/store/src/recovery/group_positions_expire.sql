@@ -1,7 +1,8 @@
 -- Cuts off the part of each lost period that's too old to resend, and records it if it contained events.
 --
 -- `kept_ms`: the age up to which events are resent
--- `may_be_deleted`: whether the outbox may no longer show that there were events
+-- `stored_ms`: the age beyond which the outbox may no longer show that there were events, or null
+-- `has_old_events`: whether the stream has kept its oldest events, so that nothing is recorded
 
 with expired as materialized (
     select name, lost_from, least(lost_until, now() - {kept_ms} * interval '1 ms') as until
@@ -21,10 +22,13 @@ cut as (
 insert into missed_events as m (stream, group_name, missed_from, missed_until)
 select 'events', name, lost_from, until
 from expired
-where {may_be_deleted} or exists (
-    select from outbox_events where destination = 'events' and published_at >= lost_from and published_at < until
+where not {has_old_events} and (
+    lost_from < now() - {stored_ms} * interval '1 ms' or exists (
+        select from outbox_events where destination = 'events' and published_at >= lost_from and published_at < until
+    )
 )
 on conflict (stream, group_name) do update
 set
+    id = excluded.id,
     missed_from = least(m.missed_from, excluded.missed_from),
     missed_until = greatest(m.missed_until, excluded.missed_until)

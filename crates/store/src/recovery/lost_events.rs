@@ -90,13 +90,17 @@ pub async fn requeue(pool: &Pool, lost: &[&PublishedEvent]) -> StoreResult<usize
     Ok(due)
 }
 
-/// How many resent events are waiting in the outbox, up to `limit`.
+/// How many resent events are waiting in the outbox, up to `limit`. Those behind a quarantined event don't count.
 pub async fn waiting(pool: &Pool, limit: i32) -> StoreResult<usize> {
     let statement = sql!(
         "select count(*) from (
-             select from outbox_events
+             select from outbox_events o
              where destination = 'events' and fair_tag > 0
                  and published_at is null and superseded_at is null and quarantined_at is null
+                 and not exists (
+                     select from outbox_events q
+                     where q.aggregate_id = o.aggregate_id and q.quarantined_at is not null and q.superseded_at is null
+                 )
              limit {limit}
          ) resent",
         limit

@@ -7,6 +7,7 @@ update outbox_events o
 set
     published_at = null,
     stream_id = null,
+    available_at = clock_timestamp(),
     claim_fence = claim_fence + 1,
     replay = replay + 1,
     fair_tag = greatest(fair_tag, 1),

@@ -34,10 +34,10 @@ pub(super) async fn schedule_comparison(engine: &Engine) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Notices a stream that was deleted and then created by a consumer (`MKSTREAM`): it lacks the oldest recent event,
+/// Notices a stream that was deleted and then created by a consumer (`MKSTREAM`): it lacks the oldest event up to `age`,
 /// although nothing was removed from it. Entries that were trimmed or deleted on purpose are not restored.
-pub(super) async fn check_stream(engine: &Engine, history: Option<&str>) -> anyhow::Result<()> {
-    let Some(oldest) = lost_events::oldest(&engine.pool, engine.config.pace.events_resend).await? else {
+pub(super) async fn check_stream(engine: &Engine, age: Duration, history: Option<&str>) -> anyhow::Result<()> {
+    let Some(oldest) = lost_events::oldest(&engine.pool, age).await? else {
         return Ok(());
     };
     let present =

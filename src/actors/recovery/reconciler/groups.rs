@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use chrono::{DateTime, TimeDelta, Utc};
+use chrono::TimeDelta;
 use judge_relay_protocol::Destination;
-use judge_relay_store::recovery::group_positions::{self, GroupPosition, LostPeriod};
+use judge_relay_store::recovery::group_positions::{self, GroupPosition, LostPeriod, Reach, SeenPosition};
 use judge_relay_store::recovery::lost_events::{self, PublishedEvent};
 use judge_relay_store::recovery::stream_losses::Loss;
 
@@ -14,12 +14,9 @@ use super::{Engine, NAME, PAGE, PAGES_MAX, TRANSIT_TIME, found};
 /// A position is stored again once it has moved this far.
 const STEP: TimeDelta = TimeDelta::seconds(10);
 
-/// A group's name, and the time before which it has acknowledged every event.
-type Position = (Vec<u8>, DateTime<Utc>);
-
 /// Reads the positions that have moved. After a loss, a group looks as if it had caught up, so they're only valid if a
 /// search for losses begins after this call and finds none.
-pub(super) async fn moved(engine: &Engine, known: &[GroupPosition]) -> anyhow::Result<Vec<Position>> {
+pub(super) async fn moved(engine: &Engine, known: &[GroupPosition]) -> anyhow::Result<Vec<SeenPosition>> {
     if known.is_empty() {
         return Ok(Vec::new());
     }
@@ -28,13 +25,14 @@ pub(super) async fn moved(engine: &Engine, known: &[GroupPosition]) -> anyhow::R
         let group = groups.iter().find(|group| group.name == known.name)?;
         let until = known.read_at - group.unacknowledged_age.unwrap_or_default();
         let has_moved = known.acknowledged_until.is_none_or(|stored| (until - stored).abs() > STEP);
-        has_moved.then(|| (known.name.clone(), until))
+        let (name, next_event) = (known.name.clone(), group.unacknowledged_event);
+        has_moved.then_some(SeenPosition { name, acknowledged_until: until, next_event })
     };
     Ok(known.iter().filter_map(position).collect())
 }
 
 /// Stores the positions, unless Redis has restarted since the search for losses read its `history`.
-pub(super) async fn store(engine: &Engine, positions: &[Position], history: Option<&str>) -> anyhow::Result<()> {
+pub(super) async fn store(engine: &Engine, positions: &[SeenPosition], history: Option<&str>) -> anyhow::Result<()> {
     if !positions.is_empty() && engine.streams.history().await?.as_deref() == history {
         group_positions::store(&engine.pool, positions).await?;
     }
@@ -44,21 +42,30 @@ pub(super) async fn store(engine: &Engine, positions: &[Position], history: Opti
 /// Notes the period that each group needs. It overlaps a little with the recent events, so that nothing falls between.
 pub(super) async fn note_loss(engine: &Engine, loss: &Loss) -> anyhow::Result<()> {
     let until = loss.found_at - engine.config.pace.events_resend + TRANSIT_TIME;
-    Ok(group_positions::note_loss(&engine.pool, until, kept(engine) - TRANSIT_TIME).await?)
+    Ok(group_positions::note_loss(&engine.pool, until, reach(engine).kept - TRANSIT_TIME).await?)
 }
 
-/// The age up to which both the stream and the outbox keep events.
-fn kept(engine: &Engine) -> Duration {
-    let days = [engine.config.keep.history, engine.config.keep.submissions].into_iter().filter(|days| *days > 0);
-    let periods = days.map(|days| Duration::from_hours(24) * days.unsigned_abs());
-    periods.fold(engine.config.pace.events_age, Duration::min)
+fn reach(engine: &Engine) -> Reach {
+    let days = [engine.config.keep.history, engine.config.keep.submissions].into_iter().filter(|days| *days > 0).min();
+    let stored = days.map(|days| Duration::from_hours(24) * days.unsigned_abs());
+    Reach { kept: engine.config.pace.events_age.min(stored.unwrap_or(Duration::MAX)), stored }
+}
+
+/// The age up to which a group expects events to be in the stream. Those that await a resend are known to be missing.
+pub(super) fn needed_age(engine: &Engine, known: &[GroupPosition]) -> Duration {
+    let age = |group: &GroupPosition| (group.read_at - group.acknowledged_until?).to_std().ok();
+    let oldest = known.iter().filter_map(age).max().filter(|_| known.iter().all(|group| !group.awaits_resend));
+    oldest.unwrap_or_default().min(reach(engine).kept - TRANSIT_TIME * 2).max(engine.config.pace.events_resend)
 }
 
 /// Compares the next part of the lost period with the stream, and makes as many missing events due as Redis has room
 /// for. Returns false if the rest is waiting for room.
 pub(super) async fn resend(engine: &Engine, history: Option<&str>) -> anyhow::Result<bool> {
-    let kept = kept(engine);
-    let period = group_positions::lost_period(&engine.pool, kept, kept < engine.config.pace.events_age).await?;
+    let reach = reach(engine);
+    let groups = engine.streams.groups(&Destination::EVENTS).await?;
+    // After a restart that lost nothing, a group can be this far behind too.
+    let has_old_events = groups.iter().any(|group| group.unacknowledged_age > Some(reach.kept - TRANSIT_TIME));
+    let period = group_positions::lost_period(&engine.pool, reach, has_old_events).await?;
     let Some(mut period) = period else { return Ok(true) };
     // Counted first, so that an event that's published in between counts twice rather than not at all.
     let waiting = lost_events::waiting(&engine.pool, PAGE).await?;

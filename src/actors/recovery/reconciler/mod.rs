@@ -171,7 +171,7 @@ async fn restore_streams(engine: &Engine, outbox_scan: &mut Scan) -> anyhow::Res
     for destination in [Destination::RESULTS, Destination::EVENTS].iter().chain(&lanes) {
         note(destination.as_str(), create_if_missing(engine, destination).await);
     }
-    note(Destination::EVENTS.as_str(), events::check_stream(engine, history).await);
+    note(Destination::EVENTS.as_str(), events::check_stream(engine, groups::needed_age(engine, &known), history).await);
     for loss in stream_losses::open(&engine.pool).await? {
         count += 1;
         note(&loss.stream, repair(engine, &loss, history).await);

@@ -64,6 +64,19 @@ async fn events_that_expired_do_not_count_as_unread() {
 }
 
 #[tokio::test]
+async fn the_number_is_unknown_if_a_group_may_have_skipped_events_unseen() {
+    let mut test = Test::with_lane().await;
+    let key = unread_events(&mut test, 400).await;
+    read(&mut test, &key, 10).await;
+    assert_eq!(unread(&test).await, (Some(390), 390));
+    let () = test.run(&["XTRIM", &key, "MAXLEN", "350"]).await;
+    read(&mut test, &key, 200).await;
+    assert_eq!(unread(&test).await, (None, 1));
+    read(&mut test, &key, 100).await;
+    assert_eq!(unread(&test).await.0, Some(50));
+}
+
+#[tokio::test]
 async fn an_odd_group_does_not_affect_the_others() {
     let mut test = Test::with_lane().await;
     let key = unread_events(&mut test, 200).await;

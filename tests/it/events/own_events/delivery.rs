@@ -114,10 +114,12 @@ async fn events_that_expire_while_they_wait_are_counted_and_the_others_survive_a
     relay.database.execute(&(events("a", 4) + "select forward_own_events(9); select append_event_log(9, false)")).await;
     own_event_publisher::pass(relay.engine()).await.unwrap_err();
     assert_eq!(expire_through(1).await, [], "that event is in the stream");
-    expire_through(2).await;
+    let earlier = expire_through(2).await.remove(0);
     let [notice] = &expire_through(4).await[..] else { panic!("not one notice") };
     assert_eq!((notice.code.as_str(), notice.urgent), ("own_events_expired", true));
     assert!(notice.text.ends_with("events skipped: 3"), "{}", notice.text);
+    let id = |advice: &str| advice.split("acknowledge ").nth(1).map(str::to_owned);
+    assert_ne!(id(&earlier.advice), id(&notice.advice), "acknowledging the shorter period must not clear this one");
     relay.flush_redis().await;
     assert_eq!(delivered(relay).await, "a4");
 }

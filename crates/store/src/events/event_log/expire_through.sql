@@ -26,8 +26,8 @@ with last as (
       and l.position > (select copied_through from stream_marks where destination = 'own-events')
     having count(*) > 0
     on conflict (stream, group_name) do update
-    set missed_from = least(m.missed_from, excluded.missed_from), missed_until = excluded.missed_until,
-        events = m.events + excluded.events
+    set id = excluded.id, missed_from = least(m.missed_from, excluded.missed_from),
+        missed_until = excluded.missed_until, events = m.events + excluded.events
 ), moved as (
     update event_log_start set position = last.position, id = last.id, logged_at = last.logged_at from last
 )

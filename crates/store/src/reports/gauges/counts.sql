@@ -17,3 +17,7 @@ union all
 select 'data_losses', '', count(*)
 from data_losses
 where is_confirmed and acknowledged_at is null
+union all
+select 'event_gaps', '', (select count(*) from missed_events) + count(*)
+from consumer_groups
+where lacks_room and lost_from is not null
