@@ -87,6 +87,10 @@ CREATE TABLE chosen_submissions (
 CREATE TABLE consumer_groups (
     stream text COLLATE "C" NOT NULL,
     name bytea NOT NULL,
+    acknowledged_until timestamp with time zone,
+    lost_from timestamp with time zone,
+    lost_until timestamp with time zone,
+    lacks_room boolean NOT NULL DEFAULT false,
     CONSTRAINT consumer_groups_pkey PRIMARY KEY (stream, name)
 );
 
@@ -576,6 +580,17 @@ CREATE TABLE ledger_moves (
     CONSTRAINT ledger_moves_pkey PRIMARY KEY (id)
 ) WITH (autovacuum_vacuum_scale_factor=0.02, autovacuum_vacuum_threshold=5000);
 
+CREATE TABLE missed_events (
+    id uuid NOT NULL DEFAULT gen_random_uuid(),
+    stream text COLLATE "C" NOT NULL,
+    group_name bytea NOT NULL,
+    missed_from timestamp with time zone NOT NULL,
+    missed_until timestamp with time zone NOT NULL,
+    events bigint,
+    CONSTRAINT missed_events_pkey PRIMARY KEY (id),
+    CONSTRAINT missed_events_stream_group_name_key UNIQUE (stream, group_name)
+);
+
 CREATE TABLE missing_submissions (
     submission_id uuid NOT NULL,
     loss_id uuid NOT NULL,
@@ -933,6 +948,7 @@ CREATE TABLE stream_marks (
     history text COLLATE "C",
     history_seen_at timestamp with time zone,
     replaced_histories jsonb NOT NULL DEFAULT '[]'::jsonb,
+    copied_through bigint,
     CONSTRAINT stream_marks_pkey PRIMARY KEY (destination)
 ) WITH (fillfactor=50);
 
@@ -1168,6 +1184,7 @@ CREATE TABLE webhook_endpoints (
     deleted_at timestamp with time zone,
     concurrency_max integer,
     pace jsonb NOT NULL DEFAULT '{}'::jsonb,
+    credentials text COLLATE "C",
     CONSTRAINT webhook_endpoints_pkey PRIMARY KEY (id),
     CONSTRAINT webhook_endpoints_concurrency_max_check CHECK (concurrency_max >= 1),
     CONSTRAINT webhook_endpoints_disabled_reason_check CHECK (disabled_reason = ANY (ARRAY['manual'::text, 'gone'::text]))

@@ -27,8 +27,13 @@ const NAMES: [&str; 9] = [
 const AWKWARD: &str = "-Ann's $course";
 
 /// The placeholders whose value cannot be a number, with an example.
-const EXAMPLES: [(&str, &str); 3] =
-    [("{id}", "01900000-0000-7000-8000-000000000000"), ("{date}", "2099-01-01"), ("{conditions}", "--problem sum")];
+const EXAMPLES: [(&str, &str); 5] = [
+    ("{id}", "01900000-0000-7000-8000-000000000000"),
+    ("{date}", "2099-01-01"),
+    ("{start}", "2099-01-01T00:00:00Z"),
+    ("{end}", "2099-01-02T00:00:00Z"),
+    ("{conditions}", "--problem sum"),
+];
 
 fn with_examples(template: &str) -> String {
     let filled = EXAMPLES.iter().fold(template.to_owned(), |text, (name, example)| text.replace(name, example));

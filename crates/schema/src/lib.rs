@@ -381,6 +381,7 @@ diesel::table! {
         history -> Nullable<Text>,
         history_seen_at -> Nullable<Timestamptz>,
         replaced_histories -> Jsonb,
+        copied_through -> Nullable<Int8>,
     }
 }
 
@@ -508,6 +509,7 @@ diesel::table! {
         deleted_at -> Nullable<Timestamptz>,
         concurrency_max -> Nullable<Int4>,
         pace -> Jsonb,
+        credentials -> Nullable<Text>,
     }
 }
 
@@ -561,6 +563,7 @@ pub const TABLES: &[&str] = &[
     "lanes",
     "ledger",
     "ledger_moves",
+    "missed_events",
     "missing_submissions",
     "names",
     "operator_actions",

@@ -1,6 +1,6 @@
 //! Notices about events that the consumers of a Redis stream haven't received.
 
-use chrono::{DateTime, SecondsFormat, TimeDelta, Utc};
+use chrono::{SecondsFormat, TimeDelta};
 use judge_relay_protocol::Destination;
 use judge_relay_store::recovery::missed_events::MissedEvents;
 
@@ -14,8 +14,8 @@ pub(super) fn problem(missed: &MissedEvents, tenant: &str) -> Notice {
     let notice = |code, subject| Notice::new(code, [Argument::ExactTime(from), Argument::ExactTime(until), subject]);
     let group = Argument::Verbatim(format!("{}/{}", Destination::EVENTS, String::from_utf8_lossy(&missed.group)));
     let Some(id) = missed.id else { return notice(C::ResendWaiting, group) };
-    let text = |time: DateTime<Utc>| time.to_rfc3339_opts(SecondsFormat::Secs, true);
-    let replay = shell::command(&format!("events replay --from {} --to {}", text(from), text(until)), tenant);
+    let [start, end] = [from, until].map(|time| time.to_rfc3339_opts(SecondsFormat::Secs, true));
+    let replay = shell::command(&format!("events replay --from {start} --to {end}"), tenant);
     match missed.own_events {
         Some(count) => notice(C::OwnEventsExpired, Argument::count(count)),
         None => notice(C::EventsMissed, group),
