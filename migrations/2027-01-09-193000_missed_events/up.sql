@@ -4,6 +4,8 @@
 alter table consumer_groups
     -- The group has acknowledged every event that was published before this time. Null if that isn't known yet.
     add column acknowledged_until timestamptz,
+    -- Whether it had an unacknowledged event at that position.
+    add column is_behind boolean not null default false,
     -- The period that has yet to be compared with the stream after a loss. `lost_from` is null once that's done.
     add column lost_from timestamptz,
     add column lost_until timestamptz,

@@ -240,6 +240,8 @@ if has_stream then
   elseif info['first-entry'] then
     oldest = tonumber(string.match(info['first-entry'][1], '^%d+'))
   end
+elseif #ARGV > 1 then
+  call('DEL', KEYS[2])
 end
 local function mark(name)
   local time = tonumber(call('HMGET', KEYS[2], name)[1] or '')

@@ -191,3 +191,32 @@ async fn events_beyond_the_retention_are_reported_until_an_operator_acknowledges
     site.settle().await;
     assert_eq!(stored_notices(&site.database).await, []);
 }
+
+#[actix::test]
+async fn a_position_from_before_the_history_expired_is_reported_only_if_its_group_was_behind() {
+    let site = Site::start().await;
+    site.old_verdict(9).await;
+    site.group("behind", 0, &[]).await;
+    site.group("current", 1, &[0]).await;
+    site.settle().await;
+    site.database.execute("update consumer_groups set acknowledged_until = now() - interval '100 days'").await;
+    site.run::<()>("FLUSHALL").await;
+    site.settle().await;
+    let [notice] = &stored_notices(&site.database).await[..] else { panic!("not one notice") };
+    assert!(notice.text.ends_with("events/behind"), "{}", notice.text);
+}
+
+#[actix::test]
+async fn a_snapshot_from_before_the_retention_does_not_hide_what_it_lacks() {
+    let site = Site::start().await;
+    for hours in [7 * 24 + 2, 7 * 24 + 1, 7 * 24 - 1] {
+        site.old_verdict(hours).await;
+    }
+    site.group("behind", 0, &[]).await;
+    site.settle().await;
+    let newest = "select stream_id from outbox_events where destination = 'events' order by published_at desc limit 2";
+    site.run::<()>(&format!("XDEL {EVENTS} {}", site.database.rows(newest).await.join(" "))).await;
+    site.database.execute("update stream_marks set history = 'a former master' where destination = 'events'").await;
+    site.settle().await;
+    assert_eq!(stored_notices(&site.database).await[0].code.as_str(), "events_missed");
+}

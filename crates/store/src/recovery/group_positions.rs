@@ -19,6 +19,8 @@ pub struct GroupPosition {
     pub name: Vec<u8>,
     /// The group has acknowledged every event that was published before this time.
     pub acknowledged_until: Option<DateTime<Utc>>,
+    /// Whether it had an unacknowledged event at that position.
+    pub is_behind: bool,
     /// Whether part of a lost period is left.
     pub awaits_resend: bool,
     /// The database's time when this was read.
@@ -54,12 +56,13 @@ pub struct LostPeriod {
 
 pub async fn list(pool: &Pool) -> StoreResult<Vec<GroupPosition>> {
     let statement = sql!(
-        "select name, acknowledged_until, lost_from is not null, clock_timestamp()
+        "select name, acknowledged_until, is_behind, lost_from is not null, clock_timestamp()
          from consumer_groups where stream = 'events'"
     );
-    let group = |(name, acknowledged_until, awaits_resend, read_at)| GroupPosition {
+    let group = |(name, acknowledged_until, is_behind, awaits_resend, read_at)| GroupPosition {
         name,
         acknowledged_until,
+        is_behind,
         awaits_resend,
         read_at,
     };
@@ -71,7 +74,8 @@ pub async fn list(pool: &Pool) -> StoreResult<Vec<GroupPosition>> {
 pub async fn store(pool: &Pool, positions: &[SeenPosition]) -> StoreResult<()> {
     let statement = sql!(
         "update consumer_groups g
-         set acknowledged_until = least(seen.until, (select published_at from outbox_events where event_id = seen.event))
+         set acknowledged_until = least(seen.until, (select published_at from outbox_events where event_id = seen.event)),
+             is_behind = seen.event is not null
          from unnest({names}::bytea[], {times}::timestamptz[], {events}::uuid[]) as seen (name, until, event)
          where g.stream = 'events' and g.name = seen.name
              and not exists (select from stream_losses where stream = 'events' and recovered_at is null)",

@@ -5,7 +5,7 @@
 -- `has_old_events`: whether the stream has kept its oldest events, so that nothing is recorded
 
 with expired as materialized (
-    select name, lost_from, least(lost_until, reach.start) as until
+    select name, is_behind, lost_from, least(lost_until, reach.start) as until
     from consumer_groups, (select clock_timestamp() - {kept_ms} * interval '1 ms') as reach (start)
     where lost_from < reach.start
     order by name
@@ -23,7 +23,7 @@ insert into missed_events as m (stream, group_name, missed_from, missed_until)
 select 'events', name, lost_from, until
 from expired
 where not {has_old_events} and (
-    lost_from < clock_timestamp() - {stored_ms} * interval '1 ms' or exists (
+    is_behind and lost_from < clock_timestamp() - {stored_ms} * interval '1 ms' or exists (
         select from outbox_events where destination = 'events' and published_at >= lost_from and published_at < until
     )
 )

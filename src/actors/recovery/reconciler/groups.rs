@@ -26,7 +26,8 @@ pub(super) async fn moved(engine: &Engine, known: &[GroupPosition]) -> anyhow::R
         let until = known.read_at - group.unacknowledged_age.unwrap_or_default();
         let has_moved = known.acknowledged_until.is_none_or(|stored| (until - stored).abs() > STEP);
         let (name, next_event) = (known.name.clone(), group.unacknowledged_event);
-        has_moved.then_some(SeenPosition { name, acknowledged_until: until, next_event })
+        let has_fallen_behind = next_event.is_some() && !known.is_behind;
+        (has_moved || has_fallen_behind).then_some(SeenPosition { name, acknowledged_until: until, next_event })
     };
     Ok(known.iter().filter_map(position).collect())
 }
@@ -42,7 +43,13 @@ pub(super) async fn store(engine: &Engine, positions: &[SeenPosition], history: 
 /// Notes the period that each group needs. It overlaps a little with the recent events, so that nothing falls between.
 pub(super) async fn note_loss(engine: &Engine, loss: &Loss) -> anyhow::Result<()> {
     let until = loss.found_at - engine.config.pace.events_resend + TRANSIT_TIME;
-    Ok(group_positions::note_loss(&engine.pool, until, reach(engine).kept - TRANSIT_TIME).await?)
+    let mut unknown_age = reach(engine).kept - TRANSIT_TIME;
+    // Every group has acknowledged what was trimmed early.
+    if let Some(trimmed) = engine.streams.trimmed(&Destination::EVENTS).await? {
+        let age = Duration::from_millis(engine.streams.now_ms().await?.saturating_sub(trimmed.until.ms));
+        unknown_age = unknown_age.min(age + TRANSIT_TIME);
+    }
+    Ok(group_positions::note_loss(&engine.pool, until, unknown_age).await?)
 }
 
 fn reach(engine: &Engine) -> Reach {
@@ -58,13 +65,23 @@ pub(super) fn needed_age(engine: &Engine, known: &[GroupPosition]) -> Duration {
     oldest.unwrap_or_default().min(reach(engine).kept - TRANSIT_TIME * 2).max(engine.config.pace.events_resend)
 }
 
+/// Whether the stream has events from both before and after the `age`. A restart loses only the newest entries, so it
+/// hasn't lost any that are older, even if a group is that far behind.
+async fn has_old_events(engine: &Engine, age: Duration, history: Option<&str>) -> anyhow::Result<bool> {
+    let groups = engine.streams.groups(&Destination::EVENTS).await?;
+    if groups.iter().all(|group| group.unacknowledged_age < Some(age - TRANSIT_TIME)) {
+        return Ok(false);
+    }
+    let next = lost_events::oldest(&engine.pool, age).await?;
+    let ids = Vec::from_iter(next.iter().map(|next| (&*next.stream_id, next.event_id)));
+    Ok(!engine.streams.present(&Destination::EVENTS, &ids, history).await?.contains(&false))
+}
+
 /// Compares the next part of the lost period with the stream, and makes as many missing events due as Redis has room
 /// for. Returns false if the rest is waiting for room.
 pub(super) async fn resend(engine: &Engine, history: Option<&str>) -> anyhow::Result<bool> {
     let reach = reach(engine);
-    let groups = engine.streams.groups(&Destination::EVENTS).await?;
-    // After a restart that lost nothing, a group can be this far behind too.
-    let has_old_events = groups.iter().any(|group| group.unacknowledged_age > Some(reach.kept - TRANSIT_TIME));
+    let has_old_events = has_old_events(engine, reach.kept, history).await?;
     let period = group_positions::lost_period(&engine.pool, reach, has_old_events).await?;
     let Some(mut period) = period else { return Ok(true) };
     // Counted first, so that an event that's published in between counts twice rather than not at all.
