@@ -48,7 +48,7 @@ pub(super) struct Operation {
     pub(super) tenant: String,
     /// Print JSON instead of a table.
     #[arg(long, global = true)]
-    json: bool,
+    pub(super) json: bool,
 }
 
 /// The output of a command.

@@ -16,7 +16,7 @@ use judge_relay_protocol::webhook::parse_name;
 use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MAX};
 use judge_relay_store::events::webhooks::WebhookAttempt;
 use judge_relay_store::events::webhooks::deliveries::{
-    DeliveryChange, DeliveryFilter, RepeatedDeliveries, STATES, SubmissionWebhook, WebhookDelivery,
+    COUNT_MAX, DeliveryChange, DeliveryFilter, RepeatedDeliveries, STATES, SubmissionWebhook, WebhookDelivery,
 };
 use judge_relay_store::events::webhooks::endpoints::{self, WebhookEndpoint, WebhookSettings};
 use uuid::Uuid;
@@ -28,6 +28,9 @@ use super::values;
 
 /// How long `test` waits for a replica to send the event.
 const TEST_WAIT: Duration = Duration::from_secs(30);
+
+const DISCARD_CONFIRM_HELP: &str = "Discard without asking. This can't be undone. Without this option, the command \
+    shows a preview and asks. With --json or outside a terminal, it fails instead of asking";
 
 /// What to do.
 #[derive(Args)]
@@ -108,7 +111,10 @@ enum Verb {
     /// You must specify at least one condition. A discarded delivery is deleted as soon as its event is older than
     /// JUDGE_RELAY_KEEP_EVENTS_DAYS.
     ///
-    /// In a terminal, you don't need --confirm. The command asks after the preview and only discards what it counted.
+    /// In a terminal, the command asks after the preview and only discards what it counted. With more than 5,000
+    /// deliveries, it also discards older ones that start to match in the meantime. If the count reaches its limit of
+    /// 100,000, the command discards those and exits with 1, so rerun it for the rest.
+    #[command(mut_arg("confirm", |confirm| confirm.help(DISCARD_CONFIRM_HELP)))]
     Discard {
         #[command(flatten)]
         selection: Selection,
@@ -205,10 +211,11 @@ impl Selection {
 pub(super) fn webhooks(Arguments { operation, verb }: &Arguments) -> ExitCode {
     let command = shell::command("webhooks list", &operation.tenant);
     let missing = format!("the tenant has no such endpoint; `{command}` shows the names");
-    operation.operate(async |session| run(session, verb).await.map_err(|error| error.if_missing(missing)))
+    operation
+        .operate(async |session| run(session, verb, operation.json).await.map_err(|error| error.if_missing(missing)))
 }
 
-async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
+async fn run(session: Session<'_>, verb: &Verb, is_json: bool) -> Outcome<CommandOutput> {
     let policy = || config::webhook_addresses(&from_process).map_err(OperationError::NotNow);
     Ok(match verb {
         Verb::List => list(&endpoints::list(session.pool, Some(session.tenant)).await?),
@@ -242,7 +249,7 @@ async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
             list_deliveries(&webhooks::deliveries(session, name, &filter, *before, *limit, events.details_bytes).await?)
         }
         Verb::Repeat { selection, dry_run } => repeat(session, selection, *dry_run).await?,
-        Verb::Discard { selection, confirmation } => discard(session, selection, *confirmation).await?,
+        Verb::Discard { selection, confirmation } => discard(session, selection, *confirmation, is_json).await?,
     })
 }
 
@@ -275,22 +282,50 @@ async fn repeat(session: Session<'_>, selection: &Selection, dry_run: bool) -> O
     let name = &selection.endpoint.name;
     let total = change_all(session, name, DeliveryChange::Repeat, &selection.filter(), dry_run).await?;
     let text = format!("Deliveries that {} be sent again: {}", if dry_run { "would" } else { "will" }, total.count);
-    Ok(CommandOutput::of(&total, text + &narrowing_advice(&total), selection.is_met_by(&total)))
+    Ok(CommandOutput::of(&total, text + &caveats(&total) + &narrowing_advice(&total), selection.is_met_by(&total)))
 }
 
-async fn discard(session: Session<'_>, selection: &Selection, confirmation: Confirmation) -> Outcome<CommandOutput> {
+async fn discard(
+    session: Session<'_>,
+    selection: &Selection,
+    confirmation: Confirmation,
+    is_json: bool,
+) -> Outcome<CommandOutput> {
     let (name, mut filter) = (&selection.endpoint.name, selection.filter());
+    let mut is_partial = false;
     if !confirmation.is_given() {
         let preview = change_all(session, name, DeliveryChange::Discard, &filter, true).await?;
-        let text = format!("Deliveries to be discarded: {}", preview.count);
-        let agrees = || !confirmation.is_dry_run() && ask_in_terminal(&format!("{text}\n")) == Some(true);
-        match &preview.selection {
-            Some(shown) if agrees() => filter = shown.clone(),
-            _ => return Ok(confirmation.ask(CommandOutput::of(&preview, text + &narrowing_advice(&preview), true))),
+        let text = format!("Deliveries to be discarded: {}{}", preview.count, caveats(&preview));
+        let shown = preview.selection.as_ref().filter(|_| !is_json && !confirmation.is_dry_run());
+        match shown.and_then(|shown| Some((shown, ask_in_terminal(&format!("{text}\n"))?))) {
+            Some((shown, true)) => (filter, is_partial) = (shown.clone(), is_cut_off(&preview)),
+            Some((_, false)) => return Ok(CommandOutput::of(&preview, "Nothing was changed.".to_owned(), false)),
+            None => return Ok(confirmation.ask(CommandOutput::of(&preview, text + &narrowing_advice(&preview), true))),
         }
     }
     let total = change_all(session, name, DeliveryChange::Discard, &filter, false).await?;
-    Ok(CommandOutput::of(&total, format!("Discarded deliveries: {}", total.count), selection.is_met_by(&total)))
+    let advice = if is_partial { "\nMore may match. To discard them too, rerun the command." } else { "" };
+    let text = format!("Discarded deliveries: {}{advice}", total.count);
+    Ok(CommandOutput::of(&total, text, !is_partial && selection.is_met_by(&total)))
+}
+
+const fn is_cut_off(preview: &RepeatedDeliveries) -> bool {
+    preview.count as i64 == COUNT_MAX
+}
+
+/// Additional lines for a preview that is too large to list its deliveries.
+fn caveats(preview: &RepeatedDeliveries) -> String {
+    let mut lines = String::new();
+    if is_cut_off(preview) {
+        lines.push_str("\nThe count stops here, so more may match.");
+    }
+    if preview.selection.as_ref().is_some_and(|narrowed| narrowed.positions.is_none()) {
+        lines.push_str(
+            "\nThere are too many to list, so the preview only sets an end time. Older deliveries that start to match \
+             in the meantime are included too.",
+        );
+    }
+    lines
 }
 
 /// An additional line for a preview, with the option that limits the command to what was counted.

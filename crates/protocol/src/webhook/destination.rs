@@ -44,14 +44,35 @@ impl Destination {
     }
 }
 
-/// The rule that a URL's user and password break.
-pub(super) fn credentials_problem(url: &Url) -> Option<&'static str> {
+/// The rule that a URL's user and password break. `url` was parsed from `text`.
+pub(super) fn credentials_problem(text: &str, url: &Url) -> Option<&'static str> {
     if url.password().is_some_and(|password| [url.username(), password].contains(&HIDDEN)) {
         Some("must have either USER:PASSWORD or only *** before the @")
     } else if percent_decode_str(url.username()).any(|byte| byte == b':') {
         Some("must not have a colon in its user, because Basic authentication can't send one")
+    } else if is_ambiguous(text, url) {
+        Some(
+            "must make clear where its host begins; write @ as %40 in its path and query, and write / as %2F and ? as \
+             %3F in its user and password",
+        )
     } else {
         None
+    }
+}
+
+/// Whether an `@` in the path or query could be the end of credentials that contain a `/` or `?`. The host would then
+/// really be a part of those credentials.
+fn is_ambiguous(text: &str, url: &Url) -> bool {
+    let Some((_, rest)) = url[Position::BeforePath..].split_once('@') else { return false };
+    if !url.username().is_empty() || url.password().is_some() {
+        return url.username() != HIDDEN;
+    }
+    let has_port = url.port().is_some() || text.split(['/', '?']).nth(2).is_some_and(|host| host.ends_with(':'));
+    match url.domain() {
+        None | Some("localhost") => false,
+        // An email address is common after a real host, so the rest has to look like a host with a path.
+        Some(name) if name.contains('.') => has_port && rest.contains('/'),
+        Some(_) => rest.contains(['.', ':', '/']),
     }
 }
 
@@ -97,6 +118,27 @@ mod tests {
             assert_eq!(saved(&["https://me:pass@a.test/old", url]).ok().as_deref(), expected, "{url}");
         }
         assert_eq!(saved(&["https://a.test/", "https://***@a.test/"]), Err(NoCredentials));
+    }
+
+    #[test]
+    fn an_at_sign_after_the_host_is_only_rejected_if_it_could_end_credentials() {
+        for login in ["me:p@ss/word", "me:p@s.s?word", "me:123/abc", "me:443?abc", "me:/abc", "tok/en", "m.e:/abc"] {
+            let rule = parse_url(&format!("https://{login}@a.test/hook")).unwrap_err();
+            assert!(rule.contains("%40") && rule.contains("%2F"), "{login}");
+        }
+        for url in [
+            "https://a.test/hooks/a@b",
+            "https://a.test/hooks/a@b.test/new",
+            "https://a.test:8443/x?u=a@b.test",
+            "http://127.0.0.1:8000/x?u=a@b",
+            "http://localhost:8000/x?u=a@b.test",
+            "http://backend:8000/x/a@b",
+            "http://backend:8000/x/a%40b.test",
+            "https://me:p%40ss%2Fword@a.test/a%40b",
+            "https://***@a.test/a@b",
+        ] {
+            assert_eq!(parse_url(url).unwrap().as_str(), url);
+        }
     }
 
     #[test]

@@ -29,7 +29,7 @@ pub fn parse_url(text: &str) -> Result<Url, &'static str> {
     })?;
     if text.contains(|c: char| c.is_whitespace() || c.is_control()) {
         Err("must not contain spaces or control characters")
-    } else if let Some(rule) = destination::credentials_problem(&url) {
+    } else if let Some(rule) = destination::credentials_problem(text, &url) {
         Err(rule)
     } else if url.fragment().is_some() {
         Err("must not contain a fragment; write # as %23")

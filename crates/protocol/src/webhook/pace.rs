@@ -75,9 +75,14 @@ impl Pace {
         self.next_start_at.filter(|at| *at > now)
     }
 
-    /// Call it when a request begins.
+    /// When the gap after a request that begins now would end, if there is a gap.
+    pub fn gap_end(&self, now: DateTime<Utc>) -> Option<DateTime<Utc>> {
+        (!self.gap.is_zero()).then(|| now + self.gap)
+    }
+
+    /// Call it when a request for a pending delivery begins.
     pub fn start(&mut self, now: DateTime<Utc>) {
-        self.next_start_at = (!self.gap.is_zero()).then(|| now + self.gap);
+        self.next_start_at = self.gap_end(now);
     }
 
     /// Takes in a request, which had `timeout` to finish.

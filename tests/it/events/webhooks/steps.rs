@@ -208,6 +208,34 @@ async fn a_hanging_parked_retry_only_counts_toward_the_configured_limit() {
 }
 
 #[actix::test]
+async fn a_probe_leaves_out_the_aggregate_of_a_hanging_parked_retry() {
+    let mut endpoint = Endpoint::with_parked_event().await;
+    endpoint.let_an_hour_pass().await;
+    endpoint.play(&[("", "a1")]).await;
+    super::log_events(&endpoint.database.client, "t", "c1 d1 a2").await;
+    // The third probe of an outage takes the newest untried delivery.
+    let outage = "update webhook_endpoints set health = health || jsonb_build_object('probe_at', now(), 'probes', 2)";
+    endpoint.database.execute(outage).await;
+    endpoint.play(&[("", "d1"), ("d1=200", "c1"), ("c1=200 a1=500", "a2")]).await;
+}
+
+#[actix::test]
+async fn only_parked_deliveries_wait_for_the_gap_after_a_parked_retry() {
+    let mut endpoint = Endpoint::with_parked_event().await;
+    let throttled = r#"update webhook_endpoints set pace = '{"gap": {"secs": 3600, "nanos": 0}}';
+        update webhook_deliveries set state = 'parked', parked_until = now() - (100 - position) * interval '1 s'"#;
+    endpoint.database.execute(throttled).await;
+    endpoint.play(&[("", "a1"), ("a1=500", "")]).await;
+    super::log_events(&endpoint.database.client, "t", "c1").await;
+    endpoint.play(&[("", "c1"), ("c1=200", "")]).await;
+
+    endpoint.database.execute("update webhook_endpoints set health = health - 'parked_paused_until'").await;
+    assert_eq!(endpoint.step("").await, "", "b1 also waits for the gap after c1");
+    endpoint.skip_the_gap().await;
+    endpoint.play(&[("", "b1")]).await;
+}
+
+#[actix::test]
 async fn a_rate_limiter_that_rejects_a_parked_delivery_pauses_the_other_parked_ones() {
     let mut endpoint = Endpoint::with_parked_event().await;
     let pause = "select extract(epoch from next_step_at - (health ->> 'parked_paused_until')::timestamptz)::int,

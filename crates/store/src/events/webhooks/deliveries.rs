@@ -28,7 +28,7 @@ pub const STATES: [&str; 4] = ["pending", "delivered", "parked", "discarded"];
 /// Deliveries that one transaction changes or deletes.
 pub(super) const BATCH: i64 = 1_000;
 /// A dry run counts up to here.
-const COUNT_MAX: i64 = 100_000;
+pub const COUNT_MAX: i64 = 100_000;
 
 /// The condition of a search, on the values `asked.tenant` and `asked.words`.
 static HAS_WORDS: LazyLock<String> = LazyLock::new(|| {

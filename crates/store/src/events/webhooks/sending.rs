@@ -228,7 +228,8 @@ impl Step {
             HeadSelection::Due(limit) => (limit, endpoint.heads(connection, limit, false).await?),
             HeadSelection::Oldest => (1, endpoint.heads(connection, 1, true).await?),
             HeadSelection::LeastTried { untried_only } => {
-                let query = sql_file!("least_tried.sql", endpoint = endpoint.id, untried_only);
+                let leases = json!(endpoint.leases);
+                let query = sql_file!("least_tried.sql", endpoint = endpoint.id, untried_only, leases);
                 let found: Vec<Value> = query.load(connection).await?;
                 (1, if found.is_empty() { endpoint.heads(connection, 1, true).await? } else { found })
             }
@@ -284,8 +285,12 @@ impl Step {
         let (until, start) = (self.endpoint.now + sender.lease, self.endpoint.health.start(position));
         let in_flight = self.endpoint.in_flight() + 1;
         let lease = Lease { id: Uuid::new_v4(), event_id, head, owner: sender.instance, until, start, in_flight };
-        if lease.head.is_some() {
-            self.endpoint.pace.start(self.endpoint.now);
+        let SendingEndpoint { health, pace, now, .. } = &mut self.endpoint;
+        match lease.head.as_ref().map(|head| head.parked_until) {
+            // Only the other parked deliveries wait for the gap after a parked one.
+            Some(Some(_)) => health.parked_paused_until = pace.gap_end(*now),
+            Some(None) => pace.start(*now),
+            None => {}
         }
         self.endpoint.leases.push(lease.clone());
         self.leased.push(lease);
