@@ -50,7 +50,7 @@ pub(super) fn database(arguments: &Arguments) -> ExitCode {
 async fn original(session: Session<'_>, reason: Option<&str>) -> Outcome<CommandOutput> {
     let hosts = copies::declare_original(session.pool, session.by, reason).await?;
     let effect = match hosts.is_empty() {
-        true => "The next replica that starts may have a new address and new keys.".to_owned(),
+        true => "The next replica that starts will send jobs and webhooks, even if its BASE_URL is new.".to_owned(),
         false => format!("Jobs and webhooks continue on {}.", hosts.join(", ")),
     };
     Ok(CommandOutput::of(&json!({ "waiting_hosts": hosts }), format!("This database is the original.\n{effect}"), true))

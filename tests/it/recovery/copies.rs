@@ -137,15 +137,15 @@ async fn an_identity_that_is_hidden_or_was_never_stored_counts_as_unchanged() {
 }
 
 #[actix::test]
-async fn a_replica_that_keeps_running_through_a_move_records_the_new_database() {
+async fn a_dump_that_is_loaded_under_a_running_replica_keeps_the_identity_of_its_original() {
     let service = TestApp::builder().serve().await;
     let (database, identity) = (&service.database, "select mark from deployment_marks where mark like 'identity %'");
     two_watermarks(&database.client).await;
-    let own = database.row(identity).await;
     database.execute("update deployment_marks set mark = 'identity 1 1' where mark like 'identity %'").await;
     let loss = "insert into data_losses (id, after_number, lost_from, is_confirmed) values (gen_random_uuid(), 1, now(), false)";
     database.execute(loss).await;
-    until(&database.client, identity, &own).await;
+    two_watermarks(&database.client).await;
+    assert_eq!(database.row(identity).await, "identity 1 1");
 }
 
 #[actix::test]

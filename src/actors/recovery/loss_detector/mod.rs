@@ -17,7 +17,6 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use judge_relay_store::recovery::copies::decision;
 use judge_relay_store::recovery::{data_losses, watermarks};
 use judge_relay_stream::StoredPosition;
 use judge_relay_supervision::Progress;
@@ -55,10 +54,6 @@ impl Periodic for LossDetector {
             data_losses::note_missing(&engine.pool, newest.id, &unknown).await?;
         }
         engine.evidence.lock().unknown.drain(..unknown.len());
-        // The database may have been restored or moved under this replica. It must not look like a copy to the next one.
-        if losses.last().is_some_and(|newest| !self.repairs.contains_key(&newest.id)) && !engine.awaits_decision() {
-            decision::record_identity(&mut *engine.pool.get().await?).await?;
-        }
         self.repairs.retain(|id, _| losses.iter().any(|loss| loss.id == *id));
         for loss in losses.iter().rev() {
             if self.repairs.entry(loss.id).or_insert_with(|| Repair::new(engine)).step(engine, loss).await? {

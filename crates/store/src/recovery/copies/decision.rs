@@ -29,8 +29,8 @@ async fn identity(connection: &mut AsyncPgConnection) -> StoreResult<Option<Stri
     unless_denied(statement.get_result::<String>(connection).await)
 }
 
-/// Remembers this database in place of the one that its rows came from. Only an accepted replica may call it.
-pub async fn record_identity(connection: &mut AsyncPgConnection) -> StoreResult<()> {
+/// Remembers this database in place of the one that its rows came from.
+async fn record_identity(connection: &mut AsyncPgConnection) -> StoreResult<()> {
     let Some(identity) = identity(connection).await? else { return Ok(()) };
     let statement = sql!(
         "with former as (delete from deployment_marks where starts_with(mark, 'identity ') and mark <> {identity})
