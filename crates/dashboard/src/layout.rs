@@ -87,7 +87,7 @@ pub(super) fn document(context: &PageContext, page: &Page, counts: &Counts, tena
         (DOCTYPE)
         html lang=(preferences.language.word()) data-wall[is_wall] data-colours=[preferences.colours] {
             (head(preferences, &context.page, &page.title))
-            body.frame data-form=(context.form_token) data-root=(root(&context.page)) data-zone=(preferences.zone.name())
+            body.frame data-form=(context.form_token) data-root=(root(&context.page)) data-offsets=(preferences.script_offsets())
                 data-now=(context.now.timestamp_millis()) {
                 a.skip href="#main" { (context.label(L::SkipToContent)) }
                 header.top {

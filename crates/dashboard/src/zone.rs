@@ -1,11 +1,22 @@
 //! Times in the reader's time zone.
 
+use std::ops::Range;
+
 use chrono::{DateTime, FixedOffset, NaiveDateTime, TimeDelta, Utc};
 use judge_relay_tabular::NamedZone;
 
 use super::preferences::Preferences;
 
+/// The years 2000 to 2099, whose clock changes every page carries. Outside them, the scripts use the nearest offset.
+const SCRIPT_YEARS: Range<DateTime<Utc>> =
+    DateTime::from_timestamp_nanos(946_684_800_000_000_000)..DateTime::from_timestamp_nanos(4_102_444_800_000_000_000);
+
 impl Preferences {
+    /// The zone's rules as JSON for time.js, because a browser's own rules may be outdated.
+    pub(super) fn script_offsets(self) -> String {
+        serde_json::json!(self.zone.offsets(SCRIPT_YEARS)).to_string()
+    }
+
     /// Date, time and offset: `2030-01-31 20:00:00 UTC+8`.
     pub(super) fn time(self, at: DateTime<Utc>) -> String {
         self.time_as(at, "%Y-%m-%d %H:%M:%S")
@@ -61,6 +72,23 @@ mod tests {
             ("Asia/Shanghai", "9999-12-31T23:59", "9999-12-31T15:59:00Z"),
         ] {
             assert_eq!(parse_local(typed, zone.parse().unwrap()), Some(instant.parse().unwrap()), "{typed} in {zone}");
+        }
+    }
+
+    #[test]
+    fn the_scripts_get_the_offsets_that_the_server_uses() {
+        assert_eq!(Preferences::DEFAULT.script_offsets(), "[[946684800,0]]");
+        for name in ["America/Vancouver", "Africa/Casablanca", "Europe/Berlin", "Asia/Calcutta"] {
+            let zone: NamedZone = name.parse().unwrap();
+            let sent = Preferences { zone, ..Preferences::DEFAULT }.script_offsets();
+            let offsets: Vec<(i64, i32)> = serde_json::from_str(&sent).unwrap();
+            let around_changes = offsets.iter().skip(1).flat_map(|&(from, _)| [from - 1, from]);
+            let monthly = (SCRIPT_YEARS.start.timestamp()..SCRIPT_YEARS.end.timestamp()).step_by(30 * 86_400);
+            for second in around_changes.chain(monthly) {
+                let (_, offset) = *offsets.iter().rfind(|&&(from, _)| from <= second).unwrap();
+                let at = DateTime::from_timestamp(second, 0).unwrap();
+                assert_eq!(offset, zone.local(at).offset().local_minus_utc(), "{at} in {name}");
+            }
         }
     }
 

@@ -2,6 +2,7 @@
 //!
 //! The rules are built into the binary and never read from the host, so that all replicas agree on a deadline.
 
+use std::ops::Range;
 use std::str::FromStr;
 use std::sync::LazyLock;
 
@@ -66,6 +67,15 @@ impl NamedZone {
             AmbiguousOffset::Gap { .. } => None,
         };
         found.unwrap_or(MappedLocalTime::None)
+    }
+
+    /// The offset at the start of a period and after each clock change in it, as pairs of Unix time and offset in seconds.
+    pub fn offsets(self, period: Range<DateTime<Utc>>) -> Vec<(i64, i32)> {
+        let (rules, start, end) = (self.rules(), timestamp(period.start), timestamp(period.end));
+        let mut offsets = vec![(start.as_second(), rules.to_offset(start).seconds())];
+        let changes = rules.following(start).take_while(|change| change.timestamp() < end);
+        offsets.extend(changes.map(|change| (change.timestamp().as_second(), change.offset().seconds())));
+        offsets
     }
 
     /// The database parses each zone only once.

@@ -1,6 +1,8 @@
 // Times in the zone that the reader has picked, which need not be the browser's. The rules are those of zone.rs.
 
 const clockSkew = Number(document.body.dataset.now ?? Date.now()) - Date.now();
+/** @type {[number, number][]} When each of the zone's offsets takes effect, and the offset, both in seconds. */
+const zoneOffsets = JSON.parse(document.body.dataset.offsets ?? "[[0,0]]");
 
 /** The service's time in milliseconds. */
 function serverNow() {
@@ -9,10 +11,12 @@ function serverNow() {
 
 /** @param {number} at */
 function zoneOffset(at) {
-  const format = new Intl.DateTimeFormat("en", { timeZone: document.body.dataset.zone, timeZoneName: "shortOffset" });
-  const [text, sign, hours, minutes] = /([+-])(\d+)(?::(\d+))?/.exec(format.format(at)) ?? [];
-  const ms = (sign === "-" ? -1 : 1) * (Number(hours ?? 0) * 60 + Number(minutes ?? 0)) * 60_000;
-  return { ms, label: ms ? `UTC${text}` : "UTC" };
+  const [, seconds] = zoneOffsets.findLast(([from]) => from * 1000 <= at) ?? zoneOffsets[0];
+  const clock = new Date(Math.abs(seconds) * 1000)
+    .toISOString()
+    .slice(11, 16)
+    .replace(/^0|:00$/g, "");
+  return { ms: seconds * 1000, label: seconds ? `UTC${seconds < 0 ? "-" : "+"}${clock}` : "UTC" };
 }
 
 /**
