@@ -33,6 +33,8 @@ services:
       BASE_URL: http://relay.internal:8080
       JUDGE_RELAY_CALLBACK_KEYS: k1:${CALLBACK_KEY:?set it in .env}
       JUDGE_RELAY_ADMIN_TOKEN: ${JUDGE_RELAY_ADMIN_TOKEN:?set it in .env}
+      # Serves the metrics without a token. To scrape them from the host, add "127.0.0.1:8081:8081" to the ports.
+      JUDGE_RELAY_PROBE_LISTEN: "0.0.0.0:8081"
     # Plain HTTP: put a proxy in front before you publish it further.
     ports: ["127.0.0.1:8080:8080"]
     networks:

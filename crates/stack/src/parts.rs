@@ -298,6 +298,6 @@ fn choose_address(variables: &mut Variables, name: &str) -> anyhow::Result<Socke
 pub(crate) fn available_address(name: &str, listen: &str) -> anyhow::Result<SocketAddr> {
     match judge_relay_base::listener::listen(listen) {
         Ok(listener) => Ok(listener.local_addr()?),
-        Err(error) => bail!("cannot listen on {listen}: {error}. Set {name} to a free address, such as 127.0.0.1:8081"),
+        Err(error) => bail!("cannot listen on {listen}: {error}. Set {name} to a free address, such as 127.0.0.1:8090"),
     }
 }

@@ -21,8 +21,9 @@ use crate::{DataFolder, Storage, Variables};
 /// The output of `pg_dumpall` in a backup that was made by hand.
 const PLAIN_DUMP: &str = "dump.sql";
 /// The settings with which a copy would use the original's servers, ports or files.
-const NOT_SHARED: [&str; 9] = [
+const NOT_SHARED: [&str; 10] = [
     "BASE_URL",
+    "JUDGE_RELAY_PROBE_LISTEN",
     "REDIS_URL",
     "JUDGE_RELAY_REDIS_PASSWORD_FILE",
     "HENG_BASE_URL",

@@ -43,6 +43,7 @@ fn a_backup_made_by_hand_becomes_a_copy() {
         mkdir backup && cp "$JUDGE_RELAY_DATA/settings.env" backup
         echo "JUDGER_WORK_DIR=$PWD" >>backup/settings.env
         echo "HENG_ADDRESSES=${RELAY#http://}" >>backup/settings.env
+        echo "JUDGE_RELAY_PROBE_LISTEN=${RELAY#http://}" >>backup/settings.env
         printf JUDGER_SANDBOX=%s "$RELAY" >>backup/settings.env
         pg_dumpall --dbname "$DATABASE_URL" --file backup/dump.sql"#,
     );
@@ -55,6 +56,7 @@ fn a_backup_made_by_hand_becomes_a_copy() {
     assert_ne!(installation.shell("echo $RELAY"), address);
     let settings = fs::read_to_string(installation.path("current.env")).unwrap();
     assert!(settings.contains("JUDGER_SANDBOX=local\n") && !settings.contains("HENG_ADDRESSES=127"));
+    assert!(!settings.contains("JUDGE_RELAY_PROBE_LISTEN=127"));
 }
 
 #[tokio::test]
