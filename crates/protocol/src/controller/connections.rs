@@ -2,7 +2,7 @@
 //!
 //! Workers have no id, and several may share a name and an address. A new connection is therefore taken to replace an
 //! older one with the same name and address, until that one reports again. A live worker does so every 3 seconds, with
-//! its host's current load and free memory.
+//! its host's current load and free memory. The guess then moves on to another one that has been silent ever since.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,23 @@ struct Connection {
     report: String,
     /// The poll that first showed this report.
     reported_at: Time,
-    is_replaced: bool,
+    successor: Option<Successor>,
+}
+
+/// The newer connection that is taken to replace one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Successor {
+    opened_at: Time,
+    /// The poll that first showed it.
+    listed_at: Time,
+}
+
+impl Successor {
+    fn may_replace(self, other: &Listed<'_>) -> bool {
+        other.opened_at < Some(self.opened_at)
+            && other.connection.reported_at <= self.listed_at
+            && other.connection.successor.is_none()
+    }
 }
 
 /// An entry of the judge's list.
@@ -40,15 +56,15 @@ impl Connections {
         let mut all: Vec<Listed<'_>> = entries.iter().map(|entry| self.read(entry, at)).collect();
         all.sort_by_key(|listed| listed.opened_at);
         for index in 0..all.len() {
-            let Listed { ref id, worker, opened_at, .. } = all[index];
-            if self.0.contains_key(id) {
-                continue;
-            }
-            let older = all[..index]
-                .iter_mut()
-                .filter(|other| other.worker == worker && other.opened_at < opened_at && !other.connection.is_replaced);
+            let Listed { ref id, worker, opened_at, ref connection } = all[index];
+            let unmatched = match self.0.get(id) {
+                None => opened_at.map(|opened_at| Successor { opened_at, listed_at: at }),
+                Some(known) => known.successor.filter(|_| known.report != connection.report),
+            };
+            let Some(successor) = unmatched else { continue };
+            let older = all.iter_mut().filter(|other| other.worker == worker && successor.may_replace(other));
             if let Some(longest_silent) = older.min_by_key(|other| other.connection.reported_at) {
-                longest_silent.connection.is_replaced = true;
+                longest_silent.connection.successor = Some(successor);
             }
         }
         Connections(all.into_iter().map(|listed| (listed.id, listed.connection)).collect())
@@ -56,7 +72,7 @@ impl Connections {
 
     /// Is this entry a worker's old connection?
     pub(super) fn is_replaced(&self, entry: &Value) -> bool {
-        self.0.get(&digest(&entry["wsId"])).is_some_and(|connection| connection.is_replaced)
+        self.0.get(&digest(&entry["wsId"])).is_some_and(|connection| connection.successor.is_some())
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -70,7 +86,7 @@ impl Connections {
             id,
             worker: [&info["name"], &info["ip"]],
             opened_at: info["createTime"].as_str().and_then(|time| time.parse().ok()),
-            connection: unchanged.unwrap_or(Connection { report, reported_at: at, is_replaced: false }),
+            connection: unchanged.unwrap_or(Connection { report, reported_at: at, successor: None }),
         }
     }
 }
@@ -125,6 +141,13 @@ mod tests {
     #[test]
     fn an_old_connection_does_not_hide_a_lost_worker() {
         assert_eq!(counts(&["a1 b1", "a1 b1 b5", "a1 b1", "a1", "a1 b7"]), [(2, 0), (2, 0), (1, 1), (1, 1), (2, 0)]);
+    }
+
+    #[test]
+    fn a_wrong_guess_between_alike_workers_is_corrected() {
+        let after = |last: &str| counts(&["a1 a2", "a1! a2!", "a1! a2! a5", "a1! a2 a5!", last]);
+        assert_eq!(after("a1! a5!"), [(1, 0), (2, 0), (2, 0), (2, 0), (2, 0)]);
+        assert_eq!(after("a1 a2! a5"), [(1, 0), (2, 0), (2, 0), (2, 0), (3, 0)], "it was a third worker");
     }
 
     #[test]

@@ -10,6 +10,27 @@ use super::{Time, is_recent};
 
 /// This long after the last loss, the smaller number counts as intended.
 pub(super) const REMEMBERED: Duration = Duration::from_secs(3_600);
+/// How long a worker may be listed alongside a replacement that has another name or address.
+const OVERLAP: Duration = Duration::from_secs(30);
+
+/// heng-controller has just begun to list more workers. Until that lasts, the additional ones can't be lost.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Increase {
+    /// How many there were before.
+    pub from: usize,
+    at: Time,
+}
+
+impl Increase {
+    /// What follows `increase` when `working` workers are listed, and we `expected` that many.
+    pub(super) fn after(increase: Option<Increase>, expected: usize, working: usize, now: Time) -> Option<Increase> {
+        let increase = increase.filter(|increase| is_recent(Some(increase.at), OVERLAP, now));
+        if expected == 0 || working <= expected {
+            return increase;
+        }
+        Some(Increase { from: increase.map_or(expected, |increase| increase.from), at: now })
+    }
+}
 
 /// Fewer judgers work than before.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,6 +75,7 @@ impl LostJudgers {
 #[cfg(test)]
 mod tests {
     use chrono::TimeDelta;
+    use serde_json::json;
 
     use super::*;
     use crate::controller::report::SystemStatus;
@@ -68,6 +90,34 @@ mod tests {
             assert_eq!(lost.map_or(0, LostJudgers::count), missing, "minute {minute}");
             previous = working;
         }
+    }
+
+    /// For each poll of heng-controller, given by its second and its number of workers: how many are lost, of how many.
+    fn losses(polls: &[(i64, usize)]) -> Vec<Option<(usize, usize)>> {
+        let mut report = SystemStatus::default();
+        let poll = |&(second, workers): &(i64, usize)| {
+            let worker = json!({"status": "online", "info": {"name": "worker", "maxTaskCount": 2}});
+            let task = json!({"inDb": 0, "inQueue": 0, "cbQueue": 0});
+            let body = json!({"controller": {"task": task}, "judgers": vec![worker; workers]}).to_string();
+            let at = Time::UNIX_EPOCH + TimeDelta::seconds(second);
+            report = SystemStatus::read(body.as_bytes(), &report, at).unwrap();
+            report.lost_judgers.map(|lost| (lost.count(), lost.before))
+        };
+        polls.iter().map(poll).collect()
+    }
+
+    #[test]
+    fn a_worker_that_briefly_overlaps_its_replacement_is_not_lost() {
+        assert_eq!(losses(&[(0, 2), (100, 3), (101, 4), (105, 3), (106, 2), (200, 2)]), [None; 6]);
+        assert_eq!(losses(&[(0, 2), (100, 3), (105, 1), (106, 2)]), [None, None, Some((1, 2)), None]);
+    }
+
+    #[test]
+    fn a_worker_that_stayed_or_came_back_can_be_lost() {
+        assert_eq!(losses(&[(0, 2), (100, 3), (131, 3), (132, 2)]), [None, None, None, Some((1, 3))]);
+        let lost = Some((1, 3));
+        assert_eq!(losses(&[(0, 3), (1, 2), (2, 3), (3, 2)]), [None, lost, None, lost]);
+        assert_eq!(losses(&[(0, 3), (1, 2), (100, 4), (105, 2)]), [None, lost, None, lost]);
     }
 
     #[test]

@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 
 use super::connections::Connections;
 use super::judge::JudgeKind;
-use super::lost_judgers::{LostJudgers, REMEMBERED};
+use super::lost_judgers::{Increase, LostJudgers, REMEMBERED};
 use super::roster::{Poll, Roster};
 use super::starts::{Starts, Succession};
 use super::{Time, elapsed, is_recent};
@@ -63,6 +63,9 @@ pub struct SystemStatus {
     /// Empty for the judger, which never lists a sandbox twice.
     #[serde(skip_serializing_if = "Connections::is_empty")]
     connections: Connections,
+    /// None for the judger, which says which sandboxes were removed on purpose.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    increase: Option<Increase>,
     /// When the judge last held no job at all.
     pub empty_at: Option<Time>,
     pile_since: Option<Time>,
@@ -109,6 +112,7 @@ impl SystemStatus {
             undelivered,
             lost_judgers: before.lost_with(&judgers, &[], at),
             connections,
+            increase: before.increase_with(&judgers, at),
             judgers,
             empty_at: if known == 0 { Some(at) } else { before.empty_at },
             pile_since: before.pile_with(undelivered, at),
@@ -153,6 +157,7 @@ impl SystemStatus {
             undelivered: status.undelivered,
             lost_judgers: self.lost_with(&judgers, &status.removed_sandboxes, at),
             connections: Connections::default(),
+            increase: None,
             judgers,
             empty_at: if is_empty { Some(at) } else { self.empty_at },
             pile_since: self.pile_with(status.undelivered, at),
@@ -199,7 +204,13 @@ impl SystemStatus {
         let remaining: Vec<Judger> = self.judgers.iter().filter(|one| !removed.contains(&one.name)).cloned().collect();
         let lost = self.lost_judgers.map(|lost| lost.without(working(&self.judgers) - working(&remaining)));
         let previous = if is_recent(Some(self.at), REMEMBERED, at) { working(&remaining) } else { 0 };
+        let previous = self.increase.map_or(previous, |increase| previous.min(increase.from));
         LostJudgers::after(lost, previous, working(judgers), at)
+    }
+
+    fn increase_with(&self, judgers: &[Judger], at: Time) -> Option<Increase> {
+        let expected = self.lost_judgers.map_or(working(&self.judgers), |lost| lost.before);
+        Increase::after(self.increase, expected, working(judgers), at)
     }
 
     fn pile_with(&self, undelivered: usize, at: Time) -> Option<Time> {
