@@ -9,6 +9,7 @@ use actix_web::{HttpResponse, web};
 use judge_relay_operations::common::redaction::Clearance;
 use judge_relay_operations::delivery::self_test::{self, Arrival};
 use judge_relay_operations::reports::status::{Facts, Notice, StoreFacts, oldest_seconds};
+use judge_relay_protocol::health::HealthCause;
 use judge_relay_store::delivery::controller::status as controller;
 use judge_relay_store::delivery::controller::status::ControllerStatus;
 use judge_relay_store::delivery::lanes::{self, Lane};
@@ -195,6 +196,8 @@ async fn problems(
     facts: StoreResult<Facts>,
     is_outage: bool,
 ) -> Vec<Notice> {
+    // A backlog causes timeouts too, so a timeout doesn't make the other notices irrelevant.
+    let is_slow = facts.as_ref().is_err_and(|error| error.cause() == HealthCause::PostgresSlow);
     let mut stores = match facts {
         Ok(facts) => {
             let mut facts = caller.view(facts);
@@ -213,7 +216,7 @@ async fn problems(
         stores.add_shared(&api.streams).await;
     }
     let current = stores.problems();
-    if is_outage && !current.is_empty() {
+    if is_outage && !is_slow && !current.is_empty() {
         return current;
     }
     Notice::completed(current, api.last_notices.get(&audience, Instant::now()))

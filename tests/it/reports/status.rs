@@ -64,6 +64,15 @@ async fn what_harms_contestants_comes_first_and_the_counts_reconcile_at_the_end(
 
 #[actix::test]
 async fn notices_that_take_too_long_to_read_are_the_callers_last_ones_or_unknown() {
+    last_notices_or_unknown_while_locked("dead_letters").await;
+}
+
+#[actix::test]
+async fn a_timeout_of_the_first_query_does_not_hide_the_other_notices() {
+    last_notices_or_unknown_while_locked("lanes").await;
+}
+
+async fn last_notices_or_unknown_while_locked(table: &str) {
     let app = TestApp::builder().api_only(|options| options.store_limit = STORE_LIMIT).await;
     for (token, tenant, role) in [("reader", "a", "operator"), ("viewer", "a", "viewer"), ("other", "b", "operator")] {
         token_row(&app.pool, token, tenant, role).await.unwrap();
@@ -76,7 +85,7 @@ async fn notices_that_take_too_long_to_read_are_the_callers_last_ones_or_unknown
     until_code("reader", "lane_paused").await;
 
     rows(&holder, "update lanes set paused = false").await;
-    rows(&holder, "begin; lock table dead_letters").await;
+    rows(&holder, &format!("begin; lock table {table}")).await;
     let (last, viewer, other) = tokio::join!(
         until_code("reader", "lane_paused"),
         until_code("viewer", "status_unknown"),

@@ -275,8 +275,8 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
             "请为该流腾出空间；如果无人读取，请将 `JUDGE_RELAY_OWN_STREAM_BYTES` 设为 0。请为每个租户运行 {} 重放这些事件，之后运行 {}。",
         ],
         StatusUnknown => [
-            "未能及时读取状态，可能存在未列出的问题",
-            "请重试请求。如果一直如此，请检查 PostgreSQL 是否过载，或运行 `judge-relay status`。",
+            "未能读取部分状态，可能有提醒未列出",
+            "请重试请求。如果一直如此，请检查 PostgreSQL 是否过载或报错，或运行 `judge-relay status`。",
         ],
         TokenExpiring => [
             "客户端令牌 {} 正在使用，将于 {} 过期",

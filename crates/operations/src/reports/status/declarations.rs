@@ -409,9 +409,9 @@ impl NoticeCode {
                  replay the events with {}. Then run {}.",
             ],
             StatusUnknown => [
-                "The status couldn't be read in time, so there may be problems that aren't listed",
-                "Retry the request. If this continues, check whether PostgreSQL is overloaded, or run \
-                 `judge-relay status`.",
+                "Part of the status couldn't be read, so some notices may be missing",
+                "Retry the request. If this continues, check whether PostgreSQL is overloaded or returning errors, or \
+                 run `judge-relay status`.",
             ],
             TokenExpiring => [
                 "The client token {} is in use and expires at {}",
