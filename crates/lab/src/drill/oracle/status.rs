@@ -114,8 +114,9 @@ pub fn notices(status: &Value) -> Option<Vec<Notice>> {
         let parts: Vec<&str> = ["text", "detail"].iter().filter_map(|field| problem[field].as_str()).collect();
         Notice { code: problem["code"].as_str().unwrap_or_default().to_owned(), text: parts.join(": ") }
     };
-    let problems = known_problems(status).filter(|_| status["draining"] != true)?;
-    Some(problems.iter().map(notice).collect())
+    let problems = status["problems"].as_array().filter(|_| status["draining"] != true)?;
+    let (unknown, known): (Vec<_>, _) = problems.iter().map(notice).partition(|notice| notice.code == "status_unknown");
+    Some(known).filter(|known| unknown.is_empty() || !known.is_empty())
 }
 
 #[cfg(test)]
