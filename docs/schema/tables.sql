@@ -88,6 +88,7 @@ CREATE TABLE consumer_groups (
     stream text COLLATE "C" NOT NULL,
     name bytea NOT NULL,
     acknowledged_until timestamp with time zone,
+    is_behind boolean NOT NULL DEFAULT false,
     lost_from timestamp with time zone,
     lost_until timestamp with time zone,
     lacks_room boolean NOT NULL DEFAULT false,
