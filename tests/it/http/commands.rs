@@ -74,7 +74,9 @@ async fn a_replay_is_previewed_made_read_and_cancelled() {
     );
     let body = |dry_run: bool| json!({"selection": {"problem_id": "p"}, "dry_run": dry_run});
     let dry = scene.act(OPERATOR, REPLAYS, &body(true)).await;
-    assert_eq!((dry.status, dry.json()), (200, json!({"dry_run": true, "selected": 1, "submissions": 1, "events": 1})));
+    let selection = json!({"problem_id": "p", "to": dry.json()["selection"]["to"].as_str().expect("an end")});
+    let preview = json!({"dry_run": true, "selected": 1, "submissions": 1, "events": 1, "selection": selection});
+    assert_eq!((dry.status, dry.json()), (200, preview));
     let made = scene.act(OPERATOR, REPLAYS, &body(false)).await;
     let address = made.header("location").expect("an address").to_owned();
     token_row(&scene.pool, "v", "judge", "viewer").await.expect("a token");
