@@ -69,7 +69,9 @@ mod tests {
 
     #[test]
     fn only_the_same_audience_gets_the_latest_notices_and_only_for_a_minute() {
-        let (last, now, notices) = (LastNotices::default(), Instant::now(), Notice::completed(Vec::new(), None));
+        let last = LastNotices::default();
+        let now = Instant::now();
+        let notices = Notice::completed(Vec::new(), None);
         last.keep(viewer("a"), Vec::new(), now);
         last.keep(viewer("a"), notices.clone(), now);
         for other in [
@@ -86,7 +88,8 @@ mod tests {
 
     #[test]
     fn the_oldest_audience_makes_room() {
-        let (last, now) = (LastNotices::default(), Instant::now());
+        let last = LastNotices::default();
+        let now = Instant::now();
         for tenant in 0..=AUDIENCES_MAX {
             last.keep(viewer(&tenant.to_string()), Vec::new(), now);
         }

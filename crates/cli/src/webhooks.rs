@@ -291,7 +291,8 @@ async fn discard(
     confirmation: Confirmation,
     is_json: bool,
 ) -> Outcome<CommandOutput> {
-    let (name, mut filter) = (&selection.endpoint.name, selection.filter());
+    let name = &selection.endpoint.name;
+    let mut filter = selection.filter();
     let mut is_partial = false;
     if !confirmation.is_given() {
         let preview = change_all(session, name, DeliveryChange::Discard, &filter, true).await?;

@@ -91,7 +91,8 @@ pub async fn create_from_archive(
     let (new, dry_run) = new_replay(session, input, key, false)?;
     let found = Found::search(path.as_ref(), session.tenant, &new.selection).map_err(failed)?;
     if dry_run {
-        let (counts, selection) = (found.preview().map_err(failed)?, ending_at(new.selection, found.end));
+        let counts = found.preview().map_err(failed)?;
+        let selection = ending_at(new.selection, found.end);
         return Ok(Created::DryRun(ReplayPreview { dry_run, counts, selection }));
     }
     stored(session, &new, archive::replay(session.pool, &new, path, found.batches()).await.map_err(failed)?).await

@@ -80,7 +80,9 @@ impl Connections {
     }
 
     fn read<'a>(&self, entry: &'a Value, at: Time) -> Listed<'a> {
-        let (id, report, info) = (digest(&entry["wsId"]), digest(&entry["report"]), &entry["info"]);
+        let id = digest(&entry["wsId"]);
+        let report = digest(&entry["report"]);
+        let info = &entry["info"];
         let unchanged = self.0.get(&id).filter(|known| known.report == report).cloned();
         Listed {
             id,
@@ -107,7 +109,8 @@ mod tests {
     /// The workers and the lost ones after each poll. `a3` is a connection with the name `a` that was opened at second 3,
     /// and `A3` is the same from another address. One with a `!` has sent a new report.
     fn counts(polls: &[&str]) -> Vec<(usize, usize)> {
-        let (mut report, mut sent) = (SystemStatus::default(), BTreeMap::new());
+        let mut report = SystemStatus::default();
+        let mut sent = BTreeMap::new();
         let mut counts = Vec::new();
         for (minute, poll) in (0..).zip(polls) {
             let mut judgers = Vec::new();

@@ -99,7 +99,8 @@ pub async fn note_loss(pool: &Pool, until: DateTime<Utc>, unknown_age: Duration)
 /// `missed_events`, unless the stream still has events that are as old.
 pub async fn lost_period(pool: &Pool, reach: Reach, has_old_events: bool) -> StoreResult<Option<LostPeriod>> {
     let mut connection = pool.get().await?;
-    let (kept_ms, stored_ms) = (milliseconds(reach.kept), reach.stored.map(milliseconds));
+    let kept_ms = milliseconds(reach.kept);
+    let stored_ms = reach.stored.map(milliseconds);
     sql_file!("group_positions_expire.sql", kept_ms, stored_ms, has_old_events).execute(&mut connection).await?;
     let statement = sql!(
         "select lost_from, lost_until, lacks_room from consumer_groups

@@ -25,7 +25,8 @@ pub(super) async fn moved(engine: &Engine, known: &[GroupPosition]) -> anyhow::R
         let group = groups.iter().find(|group| group.name == known.name)?;
         let until = known.read_at - group.unacknowledged_age.unwrap_or_default();
         let has_moved = known.acknowledged_until.is_none_or(|stored| (until - stored).abs() > STEP);
-        let (name, next_event) = (known.name.clone(), group.unacknowledged_event);
+        let name = known.name.clone();
+        let next_event = group.unacknowledged_event;
         let has_fallen_behind = next_event.is_some() && !known.is_behind;
         (has_moved || has_fallen_behind).then_some(SeenPosition { name, acknowledged_until: until, next_event })
     };

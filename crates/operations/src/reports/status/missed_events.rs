@@ -10,7 +10,8 @@ use crate::common::shell;
 
 pub(super) fn problem(missed: &MissedEvents, tenant: &str) -> Notice {
     // Times are shown to the second, and a replay's period excludes its end.
-    let (from, until) = (missed.from, missed.until + TimeDelta::seconds(1));
+    let from = missed.from;
+    let until = missed.until + TimeDelta::seconds(1);
     let notice = |code, subject| Notice::new(code, [Argument::ExactTime(from), Argument::ExactTime(until), subject]);
     let group = Argument::Verbatim(format!("{}/{}", Destination::EVENTS, String::from_utf8_lossy(&missed.group)));
     let Some(id) = missed.id else { return notice(C::ResendWaiting, group) };
