@@ -152,7 +152,12 @@ fn program(request: &Value, role: &str) -> Result<Program, String> {
 fn jury_program(request: &Value, role: &str) -> Result<JuryProgram, String> {
     let arguments = icpc_arguments(request, role)?;
     let convention = if arguments.is_some() { Convention::Icpc } else { Convention::Heng };
-    Ok(JuryProgram { convention, program: program(request, role)?, arguments: arguments.unwrap_or_default() })
+    Ok(JuryProgram {
+        convention,
+        program: program(request, role)?,
+        arguments: arguments.unwrap_or_default(),
+        whole_words: false,
+    })
 }
 
 /// `None` unless the options of this program select the ICPC rules.

@@ -83,6 +83,8 @@ pub struct AdmittedProgram {
     pub recipe: Recipe,
     /// How a checker or interactor is called.
     pub convention: Convention,
+    /// See [`JuryProgram::whole_words`].
+    pub whole_words: bool,
     pub arguments: Vec<String>,
     /// Whether it is an ICPC validator that may ask for a further pass.
     pub has_passes: bool,
@@ -289,6 +291,7 @@ impl AdmittedProgram {
             spec: spec.clone(),
             recipe,
             convention: Convention::Heng,
+            whole_words: false,
             arguments: Vec::new(),
             has_passes: false,
         })
@@ -310,6 +313,7 @@ impl AdmittedProgram {
         }
         Ok(Box::new(AdmittedProgram {
             convention: jury.convention,
+            whole_words: jury.whole_words,
             arguments: jury.arguments.clone(),
             has_passes,
             ..program

@@ -101,7 +101,10 @@ impl Jury {
                 Convention::Heng
             }
         };
-        Ok(JuryProgram { convention, program, arguments })
+        // A download is judged as before until its program is edited.
+        let is_unedited = self.source.stored.as_ref() == Some(&program);
+        let prefers_words = if is_unedited { self.source.had_whole_words } else { !context.destination.is_heng };
+        Ok(JuryProgram { convention, program, arguments, whole_words: prefers_words && convention == Convention::Heng })
     }
 
     /// A testlib.h that was changed for CMS always exits with 0, so any other convention would accept every program.
@@ -191,6 +194,24 @@ pub fn read(
         replaces_program,
         replaces_arguments,
     })
+}
+
+/// Keeps the current version's `whole_words` if nothing else would outdate its verdicts.
+pub fn keep_words_if_unchanged(definition: &mut Definition, current: &Definition) {
+    let essence = |definition: &Definition| {
+        let mut essence = Definition { solutions: Vec::new(), skipped_solutions: Vec::new(), ..definition.clone() };
+        if let Judging::Checker(jury) | Judging::Interactor(jury) = &mut essence.judging {
+            jury.whole_words = false;
+        }
+        if let Some(AfterInteractor::Checker(jury)) = &mut essence.after_interactor {
+            jury.whole_words = false;
+        }
+        essence
+    };
+    if essence(definition) == essence(current) {
+        definition.judging.clone_from(&current.judging);
+        definition.after_interactor.clone_from(&current.after_interactor);
+    }
 }
 
 fn check_passes(passes: Option<u32>, judging: &Judging) -> Result<(), Error> {

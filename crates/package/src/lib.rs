@@ -226,7 +226,7 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
     warnings.extend(judging::warning_of_decimals(tree, &draft, &rules.judging));
     limits.output_mib = draft.output_for(limits.output_mib, data.largest_answer, options);
     warnings.extend(judging::check_answer_size(&rules.judging, data.largest_answer, limits.output_mib)?);
-    let definition = Definition {
+    let mut definition = Definition {
         limits,
         time_percent,
         policy: options.policy.unwrap_or(draft.defaults.policy),
@@ -246,6 +246,9 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
         folders: rules.folders,
         passes: draft.passes,
     };
+    if let Some((current, _)) = context.destination.current.as_ref().filter(|_| !draft.is_download) {
+        judging::keep_words_if_unchanged(&mut definition, current);
+    }
     check_folders(&definition, draft.checker_points)?;
     if definition.folders.is_some() && !details.score_mode.is_max() {
         refuse!(

@@ -59,6 +59,8 @@ pub struct Source {
     pub path: String,
     /// For a downloaded version: the program as it was stored. Its file is then taken as it is.
     pub stored: Option<Program>,
+    /// Whether a downloaded checker or interactor was stored with whole words.
+    pub had_whole_words: bool,
     /// Preprocessor lines that go in front of a C or C++ source.
     pub macros: String,
     /// The standard that a C or C++ source is compiled with, such as `c++11`.
@@ -67,7 +69,7 @@ pub struct Source {
 
 impl Source {
     pub fn at(path: impl Into<String>) -> Source {
-        Source { path: path.into(), stored: None, macros: String::new(), standard: None }
+        Source { path: path.into(), stored: None, had_whole_words: false, macros: String::new(), standard: None }
     }
 
     pub fn restore(&self, tree: &Tree, spool: &mut Spool) -> Result<Option<Program>, Error> {

@@ -207,6 +207,7 @@ fn known_good(language: &Arc<Language>) -> Result<AdmittedProgram, SandboxError>
         spec,
         recipe,
         convention: Convention::Heng,
+        whole_words: false,
         arguments: Vec::new(),
         has_passes: false,
     })

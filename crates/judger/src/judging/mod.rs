@@ -17,6 +17,7 @@ mod confirmation;
 mod explained_cases;
 mod explanation;
 mod grader;
+mod heng;
 mod host_settings;
 mod icpc;
 mod killed_pass;

@@ -8,8 +8,8 @@ use judge_relay_judging::problem::credit::{Credit, Reported, Scale};
 use super::checker_failure::FailedJury;
 use super::confirmation::Symptom;
 use super::modes::passes::NextPass;
-use super::testlib::{self, FAIL, OK, UNEXPECTED_END, WRONG_ANSWER, WRONG_FORMAT};
-use super::{cms, cut, icpc};
+use super::testlib::{self, OK, WRONG_ANSWER, WRONG_FORMAT};
+use super::{cms, cut, heng, icpc};
 use crate::job::{AdmittedProgram, Role};
 use crate::sandbox::{End, Outcome};
 
@@ -17,18 +17,10 @@ use crate::sandbox::{End, Outcome};
 pub const MESSAGE_BYTES: usize = 1024;
 /// How the message of a failure begins.
 const JURY: &str = "the checker or interactor";
-/// For a checker that accepts by its exit code alone, as those of HUSTOJ and QingdaoU do.
-const EXIT_WITHOUT_OK: &str = "the checker or interactor exited with 0 and did not print `ok` first, which the \
-    convention heng takes as a wrong answer. To accept, it must print `ok`. Its arguments are the input, the \
-    program's output and the answer, in this order.";
-const SILENT_EXIT: &str = "It printed nothing, which the convention heng doesn't allow. To accept, it must print `ok`. \
-    If its exit code is its answer, upload the problem with the convention testlib.";
 const UNCAUGHT_EXCEPTION: &str = "had an uncaught exception. If a malformed output can cause that, catch the exception \
     and reject the output.";
 /// What Python's `input()` raises in an interactor if the program has ended without replying.
 const MISSING_REPLY: &str = "\nEOFError: EOF when reading a line";
-/// A checker whose message begins like this means to reject, although it exits with 0.
-const REJECTIONS: [&str; 7] = ["wa", "wrong", "incorrect", "fail", "partial", "points", "unexpected"];
 
 pub struct Ruling {
     pub kind: Kind,
@@ -157,9 +149,10 @@ fn by_convention(program: &AdmittedProgram, outcome: &Outcome, scale: Scale) -> 
             Ruling::new(Kind::SystemRuntimeError, format!("{JURY} {UNCAUGHT_EXCEPTION}"))
         }
         Convention::Heng if is_uploaded && end == End::Exited(OK) && message.is_empty() => {
-            of_failed_jury(end, SILENT_EXIT)
+            of_failed_jury(end, heng::SILENT_EXIT)
         }
-        Convention::Heng => by_heng(end, message),
+        Convention::Heng if program.whole_words => heng::by_first_word(end, &outcome.messages, message),
+        Convention::Heng => heng::by_first_letters(end, message),
         Convention::Testlib => testlib::ruling(end, error_output(outcome), message, scale),
         Convention::Icpc => icpc::ruling(program, outcome, scale),
         Convention::Cms => {
@@ -201,20 +194,6 @@ pub fn symptom_of_jury(program: &AdmittedProgram, outcome: &Outcome) -> Option<S
 
 pub fn error_output(outcome: &Outcome) -> &str {
     outcome.messages.last().map_or("", String::as_str)
-}
-
-fn by_heng(end: End, message: String) -> Ruling {
-    let begins = |word: &str| message.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
-    let kind = match end {
-        End::Exited(OK) if begins("ok") || begins("ac") => Kind::Accepted,
-        End::Exited(OK) if !REJECTIONS.into_iter().any(begins) && !message.eq_ignore_ascii_case("pe") => {
-            return Ruling::new(Kind::WrongAnswer, format!("{message}\n{EXIT_WITHOUT_OK}").trim_start());
-        }
-        End::Exited(WRONG_FORMAT) if begins("pe") => Kind::PresentationError,
-        End::Exited(code @ OK..=UNEXPECTED_END) if code != FAIL => Kind::WrongAnswer,
-        end => return of_failed_jury(end, ""),
-    };
-    Ruling::new(kind, message)
 }
 
 /// For a checker or interactor that has reported a number.

@@ -179,3 +179,17 @@ fn a_long_output_is_cut(rig: &Rig) {
         assert_eq!(output.truncated, bytes > FAILURE_EXCERPT_BYTES);
     }
 }
+
+#[test]
+fn with_whole_words_an_unknown_message_is_the_checkers_failure() {
+    let rig = Rig::new(Sandbox::Local, "plaintext,python", &NO_ISOLATION);
+    let job = checked_in("python", "heng", "print('Actual 0, expected 4')");
+    rig.expect(&job, "Accepted");
+    let result = rig.expect(&with(job, "/check/checker/whole_words", true), FAULT);
+    let message = result["cases"][0]["extraMessage"].as_str().unwrap();
+    assert!(message.contains("Start the message with the word `ok`") && !message.contains("Actual"), "{result}");
+    assert!(result.to_string().contains("Actual 0, expected 4"), "{result}");
+
+    let healthy = checked_in("python", "heng", "import sys; print('ok'); print('read 3', file=sys.stderr)");
+    rig.expect(&with(healthy, "/check/checker/whole_words", true), "Accepted");
+}

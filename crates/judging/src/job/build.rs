@@ -155,7 +155,12 @@ fn jury_program(jury: &problem::JuryProgram, source: File, cpu_ms: u32) -> JuryP
         compiler_limits: COMPILER_LIMITS,
         message_bytes: COMPILER_MESSAGE_BYTES,
     };
-    JuryProgram { convention: jury.convention, program, arguments: jury.arguments.clone() }
+    JuryProgram {
+        convention: jury.convention,
+        program,
+        arguments: jury.arguments.clone(),
+        whole_words: jury.whole_words,
+    }
 }
 
 #[cfg(test)]

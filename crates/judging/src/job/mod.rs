@@ -189,6 +189,9 @@ pub struct JuryProgram {
     pub convention: Convention,
     pub program: Program,
     pub arguments: Vec<String>,
+    /// See [`crate::problem::JuryProgram::whole_words`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub whole_words: bool,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

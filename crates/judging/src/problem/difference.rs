@@ -278,7 +278,8 @@ impl Facts {
     }
 
     fn jury(&mut self, subject: Subject, jury: &JuryProgram) {
-        let summary = format!("{}, {} {}", program_summary(&jury.program), jury.convention, jury.arguments.join(" "));
+        let details = if jury.whole_words { "(whole_words)".to_owned() } else { jury.arguments.join(" ") };
+        let summary = format!("{}, {} {details}", program_summary(&jury.program), jury.convention);
         self.add(subject, None, summary.trim_end(), jury);
     }
 

@@ -308,6 +308,10 @@ pub struct JuryProgram {
     pub program: Program,
     /// Empty with heng's convention. An argument is not empty, and has no white space and no control character.
     pub arguments: Vec<String>,
+    /// Only with heng's convention: exit code 0 needs a message whose first word is a ruling. Otherwise heng's own rule
+    /// applies, by which `ok…` and `ac…` accept and any other message rejects.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub whole_words: bool,
 }
 
 /// One source file, in UTF-8.

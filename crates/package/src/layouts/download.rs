@@ -178,8 +178,10 @@ fn check(definition: &Definition) -> Result<(), Error> {
 }
 
 fn way(definition: &Definition) -> Way {
-    let jury =
-        |role, jury: &JuryProgram| Jury { source: source(role, &jury.program), convention: Some(jury.convention) };
+    let jury = |role, jury: &JuryProgram| Jury {
+        source: Source { had_whole_words: jury.whole_words, ..source(role, &jury.program) },
+        convention: Some(jury.convention),
+    };
     let after = match &definition.after_interactor {
         None => After::Nothing,
         Some(AfterInteractor::Comparison) => After::Default,

@@ -22,6 +22,7 @@ mod polygon;
 #[expect(dead_code, reason = "only the fuzzer and the corpus test call `package`")]
 mod properties;
 mod tar_files;
+mod whole_words;
 
 use std::io::Read;
 

@@ -73,7 +73,8 @@ fn request(
 ) -> Value {
     // Judgers cache by the hash, so a new URL for each attempt costs no download.
     let file = |hash: FileHash| json!({"type": "url", "url": url(hash), "hashsum": hash});
-    let jury = |JuryProgram { convention, program, arguments }: &JuryProgram, time_ms| {
+    // This format can't ask for whole words, so heng's own rule applies.
+    let jury = |JuryProgram { convention, program, arguments, whole_words: _ }: &JuryProgram, time_ms| {
         let options = with_rules(&program.options, (*convention == Convention::Icpc).then_some(arguments));
         executable(file(program.source), &program.language, options, limits(time_ms, 2048, 64))
     };
@@ -156,7 +157,12 @@ mod tests {
     fn jury(convention: Convention) -> JuryProgram {
         let options = [("version".to_owned(), json!("gnu++20"))].into();
         let program = Program { language: "cpp".to_owned(), options, source: FileHash::of(b"jury") };
-        JuryProgram { convention, program, arguments: vec!["strict".to_owned()] }
+        JuryProgram {
+            convention,
+            program,
+            arguments: vec!["strict".to_owned()],
+            whole_words: convention == Convention::Heng,
+        }
     }
 
     fn submission(language: &str, options: Value, source: &str) -> StoredRequest {
