@@ -31,6 +31,7 @@ fn check(sandbox: Sandbox) {
         &Rig::new(sandbox, "c,cpp,javascript,python", &[]),
         &[
             &scripts,
+            &names_of_pythons_library,
             &relative_imports,
             &compiled,
             &names_stay_text,
@@ -140,6 +141,8 @@ fn only_loaded_modules_must_go() {
         let driver = format!("import {module}, solution\nprint(solution.SIX)");
         rig.expect(&beside(program("python", &files), "solution.py", &[("main.py", &driver)]), "Accepted");
     }
+    let in_subfolder = [("src/main.py", "from util import triple\nprint(triple(2))"), UTIL_PY];
+    rig.expect(&program("python", &in_subfolder), "Accepted");
 }
 
 fn other_systems_are_explained(rig: &Rig) {
@@ -170,6 +173,23 @@ fn scripts(rig: &Rig) {
         &beside(function, "solution.js", &[("main.js", "console.log(require('./solution').triple(2))")]),
         "Accepted",
     );
+}
+
+/// Every Python loads `encodings` to start. The others are loaded by `.pth` files, such as matplotlib's.
+fn names_of_pythons_library(rig: &Rig) {
+    let start = "from util import triple\nprint(triple(int(input())))";
+    for name in ["encodings.py", "operator.py", "types.py"] {
+        rig.expect(&program("python", &[(name, start), UTIL_PY]), "Accepted");
+        let unused = (name, "raise SystemExit(1)");
+        for path in ["main.py", "src/main.py"] {
+            rig.expect(&program("python", &[(path, start), UTIL_PY, unused]), "Accepted");
+        }
+    }
+    let own_queue = [("src/main.py", "from queue import triple\nprint(triple(2))"), ("queue.py", UTIL_PY.1)];
+    rig.expect(&program("python", &own_queue), "Accepted");
+    let function = program("python", &[("solution.py", UTIL_PY.1)]);
+    let driver = ("tests/main.py", "import solution\nprint(solution.triple(2))");
+    rig.expect(&beside(function, "solution.py", &[driver]), "Accepted");
 }
 
 fn relative_imports(rig: &Rig) {
