@@ -224,12 +224,7 @@ impl Task {
                 return Ok(JudgedCase::unexplained(result, run, Some(end)));
             }
         };
-        let recipe = &case_run.user.compiled.recipe;
-        if recipe.may_use_shared_folders
-            && self.runner.sandbox.refuses_shared_folders()
-            && let Some(ruling) =
-                shared_folders::ruling(outcome.ruling.kind, &recipe.language.name, &outcome.run.error_output.text)
-        {
+        if let Some(ruling) = shared_folders::ruling(&case_run, &outcome).await? {
             outcome.ruling = ruling;
         }
         let kind = outcome.ruling.kind;

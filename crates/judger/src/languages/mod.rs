@@ -39,7 +39,7 @@ pub use self::hints::Hint;
 pub use self::java::libraries;
 pub use self::precompiled::{BuildPlan, Precompiled};
 use self::recipe::Request;
-pub use self::recipe::{Recipe, names_compile_time};
+pub use self::recipe::{BARE_TMP, Recipe, names_compile_time};
 pub use self::relevance::Observed;
 use self::table::Tables;
 use crate::content::Content;

@@ -31,8 +31,10 @@ const IN_FOLDER: &str = r#"cd "./$0" && exec "$@""#;
 /// A program with one of these texts creates its own folders, and may need them to be new or empty.
 const FOLDER_CREATORS: [&str; 3] = ["createDirector", "create_director", "mkdir"];
 const OWN_PIPES: &str = include_str!("own_pipes.bash");
+/// A string with only the folder's name.
+pub const BARE_TMP: &str = "\"/tmp\"";
 /// A source that contains one of these may need `/tmp`, or `/dev/shm` for a semaphore or shared memory.
-const SHARED_FOLDER_USES: [&str; 9] = [
+const SHARED_FOLDER_USES: [&str; 10] = [
     "tmpfile(",
     "tmpnam(",
     "sem_open(",
@@ -40,6 +42,7 @@ const SHARED_FOLDER_USES: [&str; 9] = [
     "multiprocessing",
     "ProcessPoolExecutor",
     "\"/tmp",
+    BARE_TMP,
     "'/tmp",
     "/dev/shm",
 ];
@@ -73,7 +76,8 @@ pub struct Recipe {
     /// The language's own files for `run`, with their names.
     pub run_files: Vec<(String, Content)>,
     pub may_use_signals: bool,
-    pub may_use_shared_folders: bool,
+    /// The signs in the sources that the program needs `/tmp` or `/dev/shm`.
+    pub shared_folder_uses: Vec<&'static str>,
     /// `NAME=value`, for both commands.
     pub environment: Vec<String>,
     /// A command that reports a syntax error in [`SOURCE`] without running it. May be empty.
@@ -230,7 +234,7 @@ impl<'a> Request<'a> {
                 || names_compile_time(self.text)
                 || self.further_files().any(|(_, text)| names_compile_time(text)),
             may_use_signals: true,
-            may_use_shared_folders: SHARED_FOLDER_USES.iter().any(|text| self.mentions(text)),
+            shared_folder_uses: SHARED_FOLDER_USES.into_iter().filter(is_named).collect(),
             run,
             run_name,
             environment,

@@ -37,6 +37,7 @@ fn each_contains_programs() {
             &a_validator_writes_its_message,
             &a_checker_without_tmp_rejects_nobody,
             &a_program_without_tmp_is_not_blamed,
+            &only_compiled_uses_of_tmp_excuse_a_crash,
             &core_dumps_are_empty,
             &listed_protections_are_in_place,
             &mapped_input_is_not_memory,
@@ -78,6 +79,22 @@ fn a_program_without_tmp_is_not_blamed(judgers: &Judgers) {
             }
             rig.expect(&job("python", "import multiprocessing\n1 / 0", &[("", "3")]), "RuntimeError");
             rig.expect(&job("c", "int main(void) { return 1; }", &[("", "3")]), "RuntimeError");
+        }
+    }
+}
+
+fn only_compiled_uses_of_tmp_excuse_a_crash(judgers: &Judgers) {
+    let if_dropped = if cfg!(target_arch = "x86_64") { "RuntimeError" } else { "SystemUnsupported" };
+    for rig in judgers.with(&[Isolation::Landlock]) {
+        for (statements, kind) in [
+            ("#ifndef ONLINE_JUDGE\nfreopen(\"/tmp/in\", \"r\", stdin);\n#endif", if_dropped),
+            ("// tmpfile() or /dev/shm", if_dropped),
+            ("fopen(\"/tmp/judge-relay-notes\", \"r\");", "SystemUnsupported"),
+            ("char path[] = \"/tmp/\"; fopen(path, \"r\");", "SystemUnsupported"),
+            ("fopen(\"/tmp\", \"r\");", "SystemUnsupported"),
+        ] {
+            let source = format!("#include <stdio.h>\nint main(void) {{\n{statements}\nreturn 1; }}");
+            rig.expect(&job("c", &source, &[("", "3")]), kind);
         }
     }
 }
