@@ -23,8 +23,8 @@ use super::operation::{CommandOutput, actor, refused, table, time};
 pub struct Arguments {
     /// The file to import, or `-` for standard input. It can be CSV, other delimited text, JSON Lines or a JSON array.
     file: PathBuf,
-    /// Where to write the rejected rows and the reason for each [default: a new file next to FILE, called
-    /// NAME.refused.csv or NAME.refused.jsonl]
+    /// Where to write the rejected or incomplete rows and the reason for each [default: a new file next to FILE,
+    /// called NAME.refused.csv or NAME.refused.jsonl]
     #[arg(long, value_name = "FILE")]
     refused: Option<PathBuf>,
     #[command(flatten)]
@@ -44,7 +44,7 @@ pub(super) fn help() -> String {
     format!(
         "Required columns: {}\nOptional columns: {}\n\nStart with --dry-run. To resume an import, rerun the same \
          command. To undo one, use `submissions undo-import`.\n\nExit codes: 0 if every row was accepted, 1 if any \
-         rows were rejected or the import stopped, 2 if the command line is invalid.",
+         rows were rejected, a score or source was left out, or the import stopped, 2 if the command line is invalid.",
         names(true),
         names(false)
     )

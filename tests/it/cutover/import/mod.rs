@@ -28,7 +28,8 @@ pub fn import_file(database_url: &str, content: &str, options: &[&str]) -> Value
     let output =
         run_on(database_url, &[&["submissions", "import", "--json", path.to_str().unwrap()], options].concat());
     let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
-    assert!(report["error"].is_null() && output.status.success() == (report["refused"] == 0), "{report}");
+    let is_complete = report["refused"] == 0 && report["incomplete"] == 0;
+    assert!(report["error"].is_null() && output.status.success() == is_complete, "{report}");
     report
 }
 

@@ -48,6 +48,7 @@ async fn unusable_scores_are_left_out_with_a_warning() {
         warnings(&report),
         json!({"other_max_score": 2, "invalid_score": 4, "score_above_maximum": 1, "no_score": 1, "no_max_score": 2})
     );
+    assert_eq!(report["incomplete"], 7);
 
     assert!(
         run(&database, &["submissions", "undo-import", "--confirm", report["run"].as_str().unwrap()]).status.success()
@@ -61,6 +62,7 @@ async fn only_an_update_changes_a_score() {
     let first = import(&database, &["p;WA;;"], &[]);
     let repeated = import(&database, &["p;WA;7;10"], &[]);
     assert_eq!((&*outcome(&repeated), warnings(&repeated)), ("1 unchanged", json!({"needs_update": 1})));
+    assert_eq!(json!([first["incomplete"], repeated["incomplete"]]), json!([0, 1]));
     let steps = [
         ("p;WA;7;10", "1 updated", "7 10"),
         ("p;WA;7,0;10", "1 unchanged", "7 10"),

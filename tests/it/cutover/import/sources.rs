@@ -53,6 +53,7 @@ async fn the_dry_run_says_why_rows_cannot_be_rejudged() {
         "unknown_language": 1, "language_not_allowed": 1, "problem_not_uploaded": 1, "source_is_list": 1,
     });
     assert_eq!((&dry["can_be_rejudged"], warnings(&dry)), (&json!(2), expected));
+    assert_eq!(dry["incomplete"], 8, "a row without a source has lost nothing");
     assert_eq!(dry["warnings"]["unknown_language"], json!({"rows": 1, "first_line": 8, "examples": ["Python2"]}));
     assert_eq!(import_file(url, &file, &options[2..])["warnings"]["needs_update"]["rows"], 2);
     assert_eq!(programs(&database).await, []);
@@ -61,6 +62,35 @@ async fn the_dry_run_says_why_rows_cannot_be_rejudged() {
     assert_eq!(import_file(url, &file, &options)["can_be_rejudged"], 2);
     let languages: Vec<String> = programs(&database).await.into_iter().map(|program| program.language).collect();
     assert_eq!(languages, ["python3", "cpp"]);
+}
+
+#[tokio::test]
+async fn incomplete_rows_are_listed_in_a_file_that_completes_them() {
+    let database = TestDatabase::fresh().await;
+    let folder = tempfile::tempdir().unwrap();
+    let import = |name: &str, options: &[&str]| {
+        let path = folder.path().join(name);
+        let (report, code) =
+            json_of(&database, &[&["submissions", "import", "--json", path.to_str().unwrap()], options].concat());
+        format!("{}, {} incomplete, exit code {code}", outcome(&report), report["incomplete"])
+    };
+    upload_by_command(&database, "p", &[("1", "1")], &[]);
+    let file = "id,user,problem,verdict,created_at,score,language,code\n\
+                1,ann,p,WA,1700000000,,Python 3,print(1)\n\
+                2,ann,p,WA,1700000000,,Python 2,print 2\n\
+                3,ann,later,WA,1700000000,70,,\n\
+                4,ann,later,WA,1700000000,70,c,main;\n";
+    std::fs::write(folder.path().join("old.csv"), file).unwrap();
+    assert_eq!(import("old.csv", &[]), "4 imported, 3 incomplete, exit code 1");
+    let on_purpose = import("old.csv", &["--with-sources=false", "--column", "score="]);
+    assert_eq!(on_purpose, "4 unchanged, 0 incomplete, exit code 0");
+
+    upload_by_command(&database, "later", &[("1", "1")], &["--points", "100"]);
+    let completed = import("old.refused.csv", &["--update", "--language", "Python 2=pypy"]);
+    assert_eq!(completed, "3 updated, 0 incomplete, exit code 0");
+    assert_eq!(database.row("select count(*) from submissions where score = 70").await, "2");
+    let sources = Vec::from_iter(programs(&database).await.into_iter().map(|program| program.source));
+    assert_eq!(sources, ["print(1)", "print 2", "main;"]);
 }
 
 #[tokio::test]

@@ -258,8 +258,10 @@ impl Import<'_> {
                 let decision = valid.is_first.then(|| decisions.next()).flatten();
                 report.count(row.line, valid, decision.unwrap_or(RowDecision::Unchanged))
             });
-            if let Err(reason) = counted {
-                report.count_refused(row.line, &reason);
+            if let Err(reason) = &counted {
+                report.count_refused(row.line, reason);
+            }
+            if let Err(reason) | Ok(Some(reason)) = counted {
                 lines += &row.refused(&reason);
             }
         }

@@ -1,4 +1,4 @@
-//! The file of refused rows.
+//! The file of the rows that are refused, or whose score or source isn't stored.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Write};

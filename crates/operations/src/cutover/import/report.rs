@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::ValidRow;
 use super::scopes::Scopes;
-use super::warnings::{WarningKind, Warnings};
+use super::warnings::{Warning, WarningKind, Warnings};
 use crate::common::shell;
 
 const EXAMPLES_MAX: usize = 5;
@@ -66,6 +66,8 @@ pub(super) struct Counts {
     /// Parts of `imported`, `updated` and `unchanged`: the database has the score or the program of these rows.
     with_score: u64,
     can_be_rejudged: u64,
+    /// Another part of those three: the file has a score or a source for these rows that isn't stored.
+    incomplete: u64,
 }
 
 /// The imported rows that are older than the retention of submissions.
@@ -95,14 +97,15 @@ impl ImportReport {
         }
     }
 
-    /// Did the file have rows, and was each of them taken?
+    /// Did the file have rows, and was each of them taken with its score and source?
     pub fn is_complete(&self) -> bool {
-        self.error.is_none() && self.counts.rows > 0 && self.counts.refused == 0
+        self.error.is_none() && self.counts.rows > 0 && self.counts.refused == 0 && self.counts.incomplete == 0
     }
 
-    /// Counts a row, or returns why it is refused.
-    pub(super) fn count(&mut self, line: u64, row: &ValidRow, decision: RowDecision) -> Result<(), String> {
+    /// Counts a row and returns why its score or source isn't stored, if so. The error is why the row is refused.
+    pub(super) fn count(&mut self, line: u64, row: &ValidRow, decision: RowDecision) -> Result<Option<String>, String> {
         let item = &row.item;
+        let mut not_updated: Option<Warning> = None;
         self.contests.count(item.contest_id.as_deref());
         self.courses.count(item.course_id.as_deref());
         match decision {
@@ -120,15 +123,21 @@ impl ImportReport {
             RowDecision::NotUpdated { can_change } => {
                 self.counts.unchanged += 1;
                 let kind = if can_change { WarningKind::NeedsUpdate } else { WarningKind::CannotBeUpdated };
-                self.warnings.count(line, &kind.into());
+                not_updated = Some(kind.into());
             }
-            RowDecision::Live => self.counts.live += 1,
+            RowDecision::Live => {
+                self.counts.live += 1;
+                return Ok(None);
+            }
             RowDecision::Refuse(refusal) => return Err(refusal.to_string()),
         }
-        if decision != RowDecision::Live {
-            row.warnings.iter().for_each(|warning| self.warnings.count(line, warning));
+        let mut losses = Vec::new();
+        for warning in not_updated.iter().chain(&row.warnings) {
+            self.warnings.count(line, warning);
+            losses.extend(warning.loss());
         }
-        Ok(())
+        self.counts.incomplete += u64::from(!losses.is_empty());
+        Ok((!losses.is_empty()).then(|| losses.join(". ")))
     }
 
     fn count_stored_values(&mut self, item: &OldSubmission) {
@@ -182,6 +191,7 @@ impl fmt::Display for ImportReport {
             (counts.unchanged, "unchanged: imported before, or repeated in the file"),
             (counts.live, "skipped: submitted live"),
             (counts.refused, "refused"),
+            (counts.incomplete, "INCOMPLETE: a score or source in the file is not stored"),
         ];
         for (count, label) in others.into_iter().filter(|(count, _)| *count > 0) {
             writeln!(f, "{count:>9} {label}")?;
@@ -219,7 +229,15 @@ impl fmt::Display for ImportReport {
             write!(f, "\nline {line}: {}", judge_relay_base::visible::line(reason))?;
         }
         if let Some(file) = &self.refused_file {
-            writeln!(f, "\nAll refused rows are in {file}. Correct that file and import it.")?;
+            if counts.incomplete == 0 {
+                writeln!(f, "\nAll refused rows are in {file}. Correct that file and import it.")?;
+            } else {
+                writeln!(
+                    f,
+                    "\nAll refused or incomplete rows are in {file}. Fix the causes and import that file with \
+                     --update. To do without the sources or scores, pass --with-sources=false or --column score=."
+                )?;
+            }
         }
         if let Some(error) = &self.error {
             writeln!(f, "\nStopped: {error}\nFix the cause and repeat the command; no row is imported twice.")?;

@@ -1,4 +1,4 @@
-//! The score in a row. An unusable score causes a warning, and never refuses its row.
+//! The score in a row. A row with an unusable score is imported without it, and counts as incomplete.
 
 use judge_relay_judging::problem::scoring::{self, Points};
 use judge_relay_protocol::Verdict;

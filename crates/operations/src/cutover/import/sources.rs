@@ -1,5 +1,5 @@
-//! The program in a row, with which its uploaded problem can rejudge it. An unusable program causes a warning, and
-//! never refuses its row.
+//! The program in a row, with which its uploaded problem can rejudge it. A row with an unusable program is imported
+//! without it, and counts as incomplete.
 
 use clap::{ArgAction, Args};
 use judge_relay_judging::job::SOURCE_BYTES_MAX;
@@ -71,14 +71,16 @@ impl SourceReader<'_> {
 
     fn language(&self, site_name: &str) -> Result<String, Warning> {
         let mapping = self.options.language.iter().rfind(|mapping| mapping.site_name.eq_ignore_ascii_case(site_name));
-        let name = mapping.map_or(site_name, |mapping| &mapping.language);
+        let written = mapping.map_or(site_name, |mapping| &mapping.language);
+        // Our names have no spaces, so `Python 3` can only mean `python3`.
+        let name = &written.replace(' ', "");
         // Neither heng-controller nor a stopped judger lists its languages.
         let is_known = if self.offered.is_empty() {
             mapping.is_some() || BuiltInLanguage::named(&canonical_language(name)).is_some()
         } else {
             self.offered.flaw(name).is_none()
         };
-        if is_known { Ok(name.to_ascii_lowercase()) } else { Err(WarningKind::UnknownLanguage.with(name)) }
+        if is_known { Ok(name.to_ascii_lowercase()) } else { Err(WarningKind::UnknownLanguage.with(written)) }
     }
 }
 

@@ -37,6 +37,11 @@ impl WarningKind {
         Warning { kind: self, example: Some(example.chars().take(128).collect()) }
     }
 
+    /// Whether the file has a score or source that the database lacks after the import.
+    fn loses_data(self) -> bool {
+        !matches!(self, Self::NoScore | Self::OtherMaxScore | Self::NoSource)
+    }
+
     /// What follows the number of rows.
     fn message(self) -> &'static str {
         match self {
@@ -86,6 +91,13 @@ impl WarningKind {
 pub(super) struct Warning {
     kind: WarningKind,
     example: Option<String>,
+}
+
+impl Warning {
+    /// Why the row's score or source isn't stored, if that's what this is about.
+    pub(super) fn loss(&self) -> Option<&'static str> {
+        self.kind.loses_data().then(|| self.kind.message())
+    }
 }
 
 impl From<WarningKind> for Warning {
