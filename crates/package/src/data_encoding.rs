@@ -14,17 +14,23 @@ const MARKS_OF_UTF_32: [&[u8]; 2] = [b"\xff\xfe\0\0", b"\0\0\xfe\xff"];
 /// The `named` encoding, if this file has to be converted from it.
 pub fn code_page(tree: &Tree, path: &str, named: Option<Encoding>) -> Result<Option<Encoding>, Error> {
     let Some(encoding) = named else { return Ok(None) };
-    if first_invalid_line(tree, path, None)?.is_none() {
+    if first_invalid_line(tree, path, None, |_| ())?.is_none() {
         return Ok(None);
     }
-    match first_invalid_line(tree, path, named)? {
+    match first_invalid_line(tree, path, named, |_| ())? {
         Some(line) => Err(InvalidFile::Bytes { file: path.to_owned(), line, encoding }.into()),
         None => Ok(named),
     }
 }
 
-/// The first line of a text that the upload can't convert to UTF-8. A binary file has none.
-pub fn first_invalid_line(tree: &Tree, path: &str, code_page: Option<Encoding>) -> Result<Option<usize>, Error> {
+/// The first line of a text that the upload can't convert to UTF-8. A binary file has none. `inspect` gets the
+/// converted text, part by part.
+pub fn first_invalid_line(
+    tree: &Tree,
+    path: &str,
+    code_page: Option<Encoding>,
+    mut inspect: impl FnMut(&str),
+) -> Result<Option<usize>, Error> {
     let mut reader = tree.reader(path)?;
     let mut chunk = next_chunk(&mut reader, path)?;
     let Some(mut converter) = DataConverter::for_file(&chunk, code_page) else {
@@ -36,6 +42,7 @@ pub fn first_invalid_line(tree: &Tree, path: &str, code_page: Option<Encoding>) 
     loop {
         let is_last = chunk.len() < CHUNK_BYTES;
         utf_8.feed(&converter.convert(&chunk, is_last), |text| {
+            inspect(text);
             let replaced_at = code_page.and_then(|_| text.find(char::REPLACEMENT_CHARACTER));
             is_replaced = replaced_at.is_some();
             line += text[..replaced_at.unwrap_or(text.len())].matches('\n').count();

@@ -9,6 +9,7 @@ pub struct Destination {
     pub is_heng: bool,
     /// The problem's current version.
     pub current: Option<(Definition, Details)>,
-    /// The options of that version that apply to this upload too, although it doesn't give them.
-    pub kept: UploadOptions,
+    /// The options of that version that apply to this upload too, although it doesn't give them. `None` if the
+    /// problem is new, or if the uploader wants to keep nothing.
+    pub kept: Option<UploadOptions>,
 }

@@ -44,6 +44,8 @@ pub struct Draft {
     pub passes: Option<u32>,
     pub named_files: NamedFiles,
     pub groups: Vec<Group>,
+    /// A summary of the scoring that the files state, if `groups` doesn't show it. It's empty if they don't state any.
+    pub stated_points: Option<String>,
     pub score_mode: Option<ScoreMode>,
     /// With these, graders decide the points of the groups.
     pub folders: Option<Folders<Source>>,
@@ -64,6 +66,7 @@ pub struct Draft {
     pub is_pairs: bool,
 }
 
+#[derive(Clone)]
 pub struct Case {
     pub name: String,
     pub input: String,
@@ -185,14 +188,13 @@ impl Draft {
     /// Moves the samples to the front. There must be no groups yet.
     pub fn sort_samples(&mut self, options: &UploadOptions) -> Result<(), Error> {
         let samples = self.samples(options)?;
-        for (index, case) in self.cases.iter_mut().enumerate() {
-            case.is_sample = samples.contains(&index);
-        }
-        self.cases.sort_by_key(|case| !case.is_sample);
+        let mut cases = Vec::from_iter(self.cases.drain(..).enumerate());
+        cases.sort_by_key(|(index, _)| !samples.contains(index));
+        self.cases.extend(cases.into_iter().map(|(_, case)| case));
         Ok(())
     }
 
-    fn samples(&self, options: &UploadOptions) -> Result<BTreeSet<usize>, Error> {
+    pub fn samples(&self, options: &UploadOptions) -> Result<BTreeSet<usize>, Error> {
         let mut samples = BTreeSet::new();
         match options.samples.as_deref() {
             None => samples.extend((0..self.cases.len()).filter(|index| self.cases[*index].is_sample)),

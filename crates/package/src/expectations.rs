@@ -5,10 +5,13 @@ use judge_relay_judging::problem::{Expectation, Label};
 use regex_lite::{Regex, RegexBuilder};
 
 use crate::tree::Tree;
-use crate::yaml::Settings;
+use crate::yaml::{Settings, Yaml};
 use crate::{Error, groups, refuse};
 
 const PATH: &str = "submissions/submissions.yaml";
+/// A file at one of these paths was meant to be read.
+const WRONG_PATHS: [&str; 3] = ["submissions/submissions.yml", "submissions.yaml", "submissions.yml"];
+const TIME_KEY: &str = "use_for_time_limit";
 const HARMLESS_KEYS: &str = "authors model_solution";
 const VERDICTS: [(&str, Label); 4] = [
     ("AC", Label::Accepted),
@@ -18,6 +21,10 @@ const VERDICTS: [(&str, Label); 4] = [
 ];
 /// For the compiled form of a pattern.
 const PATTERN_BYTES_MAX: usize = 16 << 10;
+/// For all patterns with `*` together. Matching takes their length times that of all solutions' names.
+const STARRED_BYTES_MAX: usize = 1 << 10;
+/// A file that can't be read is searched for [`TIME_KEY`] up to this size.
+const SEARCH_BYTES_MAX: usize = 1 << 20;
 
 #[derive(Default)]
 pub struct Expectations {
@@ -34,41 +41,90 @@ struct Entry {
     required: Option<Vec<Label>>,
     score: Option<(Points, Points)>,
     is_python_2: bool,
+    timing: Option<Timing>,
+}
+
+/// What [`TIME_KEY`] asks for. If several patterns match, the later variant wins.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Timing {
+    /// `false`, which earlier texts of the format have.
+    Exempt,
+    LowerBound,
+    /// It applies to only some of the cases, or its value is unknown.
+    Unsupported,
+}
+
+/// What the file says about one solution.
+pub struct Expected {
+    /// `None` if only its folder counts.
+    pub expectation: Option<Expectation>,
+    pub is_python_2: bool,
+    /// It bounds the time limit in a way that we can't measure.
+    pub has_unsupported_timing: bool,
+}
+
+impl Entry {
+    fn has_rule(&self) -> bool {
+        self.permitted.is_some() || self.required.is_some() || self.score.is_some()
+    }
 }
 
 impl Expectations {
     pub fn read(tree: &Tree) -> Result<Expectations, Error> {
+        if let Some(path) = WRONG_PATHS.iter().find(|path| tree.has(path) && !tree.has(PATH)) {
+            refuse!("{path} has settings, but is not read; if they apply, name it {PATH}");
+        }
         let mut file = Settings::read(tree, PATH)?;
         file.prefix.clear();
         let mut all = Expectations::default();
         for pattern in Vec::from_iter(file.fields.keys().cloned()) {
             let mut settings = file.inner(&pattern)?;
-            all.entries.push(Entry {
+            let entry = Entry {
                 names: names_matching(&pattern)?,
                 pattern,
                 permitted: verdicts(&mut settings, "permitted")?,
                 required: verdicts(&mut settings, "required")?,
                 score: score(&mut settings)?,
                 is_python_2: settings.text("language")?.is_some_and(|language| language == "python2"),
-            });
-            // These keys also matter when they're false, as `use_for_time_limit` usually is.
+                timing: timing(&mut settings),
+            };
+            if entry.has_rule() || entry.is_python_2 || entry.timing.is_some() {
+                all.entries.push(entry);
+            }
             let others = settings.fields.keys().filter(|key| !HARMLESS_KEYS.split(' ').any(|known| known == *key));
             all.unchecked.extend(others.map(|key| format!("{:.200}", settings.place(key))));
+        }
+        let starred = all.entries.iter().filter(|entry| entry.pattern.contains('*'));
+        if starred.map(|entry| entry.pattern.len()).sum::<usize>() > STARRED_BYTES_MAX {
+            refuse!("its patterns with * have more than {STARRED_BYTES_MAX} bytes together; name folders or files");
         }
         Ok(all)
     }
 
-    pub fn is_python_2(&self, name: &str) -> bool {
-        self.entries.iter().any(|entry| entry.is_python_2 && entry.names.is_match(name))
+    /// Whether a file that can't be read may decide which solutions bound the time limit.
+    pub fn may_have_timing(tree: &Tree) -> bool {
+        let has_key = |path| tree.source(path, SEARCH_BYTES_MAX).map_or(true, |source| source.text.contains(TIME_KEY));
+        WRONG_PATHS.into_iter().chain([PATH]).filter(|path| tree.has(path)).any(has_key)
     }
 
-    /// `None` if the file expects nothing of the solution with this name, which is in `folder`.
-    pub fn of(&self, folder: &str, name: &str) -> Option<Expectation> {
-        let expects = |entry: &&Entry| entry.permitted.is_some() || entry.required.is_some() || entry.score.is_some();
-        let matching = Vec::from_iter(self.entries.iter().filter(expects).filter(|entry| entry.names.is_match(name)));
-        if matching.is_empty() {
-            return None;
+    /// For the solution with this name, which is in `folder`.
+    pub fn of(&self, folder: &str, name: &str) -> Expected {
+        let matching = Vec::from_iter(self.entries.iter().filter(|entry| entry.names.is_match(name)));
+        let timing = matching.iter().filter_map(|entry| entry.timing).max();
+        let is_in_accepted = folder == Label::Accepted.as_str();
+        let is_timed = timing.map_or(is_in_accepted, |timing| timing != Timing::Exempt);
+        let mut expectation = Self::combined(folder, &matching);
+        let passes_all = expectation.permitted == [Label::Accepted];
+        expectation.is_untimed = passes_all && !is_timed;
+        Expected {
+            is_python_2: matching.iter().any(|entry| entry.is_python_2),
+            has_unsupported_timing: timing == Some(Timing::Unsupported)
+                || (timing == Some(Timing::LowerBound) && !passes_all),
+            expectation: Some(expectation).filter(|one| one.is_untimed || matching.iter().any(|one| one.has_rule())),
         }
+    }
+
+    fn combined(folder: &str, matching: &[&Entry]) -> Expectation {
         let mut expectation = Expectation::of_folder(folder.parse().ok());
         // The folder's own name replaces its defaults, and any other pattern adds to them.
         if let Some(own) = matching.iter().find(|entry| entry.pattern == folder) {
@@ -85,8 +141,21 @@ impl Expectations {
                 expectation.score = Some((lowest.max(so_far.0), highest.min(so_far.1)));
             }
         }
-        Some(expectation)
+        expectation
     }
+}
+
+/// An upper bound only checks a limit, and never changes it. The keys of groups stay in the settings.
+fn timing(settings: &mut Settings) -> Option<Timing> {
+    let parse = |value: &Yaml| match value {
+        Yaml::Text { text, .. } if text.is_empty() || text == "upper" => None,
+        Yaml::Text { text, .. } if text == "lower" => Some(Timing::LowerBound),
+        _ if value.is_off() => Some(Timing::Exempt),
+        _ => Some(Timing::Unsupported),
+    };
+    let own = settings.fields.remove(TIME_KEY).as_ref().and_then(parse);
+    let has_key = |group: &Yaml| matches!(group, Yaml::Map(keys) if keys.get(TIME_KEY).and_then(parse).is_some());
+    if settings.fields.values().any(has_key) { Some(Timing::Unsupported) } else { own }
 }
 
 /// A pattern can have `*` and alternatives such as `{a,b}`. It matches a solution or its folder.

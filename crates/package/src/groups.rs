@@ -82,6 +82,16 @@ pub fn flatten(mut stated: Vec<StatedGroup>, cases: &[Case]) -> Result<Vec<Group
     Ok(flat)
 }
 
+/// Such as `easy=30 all, hard=70 each if easy`.
+pub fn summary(groups: &[Group]) -> String {
+    let summary = |Group { name, points, rule, requires, .. }: &Group| {
+        let required = requires.iter().filter_map(|index| groups.get(*index));
+        let required: String = required.map(|group| format!(" if {}", group.name)).collect();
+        format!("{name}={points} {rule}{required}")
+    };
+    Vec::from_iter(groups.iter().map(summary)).join(", ")
+}
+
 pub fn check_count(stated: &[StatedGroup]) -> Result<(), Error> {
     if stated.len() > STATED_GROUPS_MAX {
         refuse!("there are {} groups, and a problem may have {STATED_GROUPS_MAX}; join some of them", stated.len());

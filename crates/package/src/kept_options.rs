@@ -1,6 +1,6 @@
 //! Keeps an option from an earlier upload from hiding a change that the author has made to the files since then.
 //!
-//! Each version records the checker, the limits and the score mode that its files state, even if options replace them.
+//! Each version records the settings that its files state, even if options replace them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,10 +10,14 @@ use serde_json::Value;
 use crate::draft::{Draft, Stated};
 use crate::judging::Rules;
 use crate::tree::Tree;
-use crate::{Context, Error, programs, refuse};
+use crate::{Context, Error, groups, options, programs, refuse};
 
 const CHECKER: &str = "checker";
 const ARGUMENTS: &str = "arguments";
+const SAMPLES: &str = "samples";
+/// What the files say once they stop stating one of these. Dropping any other setting leaves it to the options.
+const UNSTATED: [(&str, &str); 3] = [(SAMPLES, options::NONE), ("points", options::NONE), ("languages", "all")];
+const VALUE_CHARACTERS_MAX: usize = 200;
 
 /// The given options, completed by the kept ones.
 pub fn merged(given: &UploadOptions, kept: &UploadOptions) -> UploadOptions {
@@ -53,7 +57,14 @@ pub fn stated(tree: &Tree, draft: &Draft) -> BTreeMap<String, String> {
     // Adding a case changes the indexes, so only the distinct lists count.
     let of_cases: BTreeSet<&Vec<String>> = draft.case_arguments.values().collect();
     let arguments = Vec::from_iter(std::iter::once(&draft.arguments).chain(of_cases).flatten().map(String::as_str));
+    let samples = draft.cases.iter().filter(|case| case.is_sample).map(|case| case.name.as_str());
+    let points = draft.stated_points.clone().unwrap_or_else(|| groups::summary(&draft.groups));
     let values = [
+        ("name", draft.name.as_deref().map(shortened)),
+        (SAMPLES, Some(shortened(&Vec::from_iter(BTreeSet::from_iter(samples)).join(",")))),
+        ("points", Some(shortened(&points))),
+        ("checker_points", draft.checker_points.filter(|_| !programs.is_empty()).map(|unit| unit.to_string())),
+        ("languages", Some(shortened(&Vec::from_iter(draft.languages.clone()).join(",")))),
         ("time_limit_ms", limit(&draft.time, 1e3)),
         ("memory_limit_mib", limit(&draft.memory, 1.0)),
         ("output_limit_mib", limit(&draft.output, 1.0)),
@@ -66,24 +77,41 @@ pub fn stated(tree: &Tree, draft: &Draft) -> BTreeMap<String, String> {
     values.filter(|(_, value)| !value.is_empty()).collect()
 }
 
+/// A long text ends with a hash, so that a change in the rest still shows.
+fn shortened(text: &str) -> String {
+    let text = text.replace(char::is_control, "");
+    if text.chars().count() <= VALUE_CHARACTERS_MAX {
+        return text;
+    }
+    format!("{text:.VALUE_CHARACTERS_MAX$}… ({:.8})", FileHash::of(text.as_bytes()).to_string())
+}
+
 /// Rejects the upload if a kept option would replace something that has changed in the files. If the current version
 /// is too old to have a record, everything that the files state counts as changed.
-pub fn check(stated: &BTreeMap<String, String>, rules: &Rules, context: Context<'_>) -> Result<(), Error> {
+pub fn check(
+    stated: &BTreeMap<String, String>,
+    draft: &Draft,
+    rules: &Rules,
+    context: Context<'_>,
+) -> Result<(), Error> {
     let Some((_, current)) = &context.destination.current else { return Ok(()) };
     let given = context.given.given();
     let options = context.options.given();
-    for (name, value) in stated.iter().filter(|(name, value)| current.stated.get(*name) != Some(*value)) {
-        let replacing: &[&str] = match name.as_str() {
+    let changed = stated.iter().filter(|(name, value)| current.stated.get(*name) != Some(*value));
+    let dropped =
+        UNSTATED.into_iter().filter(|(name, _)| current.stated.contains_key(*name) && !stated.contains_key(*name));
+    for (name, value) in changed.map(|(name, value)| (name.as_str(), value.as_str())).chain(dropped) {
+        let replacing: &[&str] = match name {
             CHECKER if !rules.replaces_program => &[],
             ARGUMENTS if !rules.replaces_arguments => &[],
+            SAMPLES if draft.samples(context.options)? == draft.samples(&UploadOptions::default())? => &[],
             CHECKER => &["comparison", "checker", "interactor"],
             ARGUMENTS => &["arguments", "comparison", "checker", "interactor"],
-            limit => &[limit],
+            other => &[other],
         };
-        if replacing.iter().any(|option| given.contains_key(*option)) {
-            continue;
-        }
-        let kept = replacing.iter().find_map(|option| Some(option_text(option, options.get(*option)?)));
+        // The first of these that is in effect does the replacing.
+        let option = replacing.iter().find_map(|option| options.get_key_value(*option));
+        let kept = option.filter(|(name, _)| !given.contains_key(*name)).map(|(name, value)| option_text(name, value));
         let in_files = format!("{name}={value}");
         if let Some(kept) = kept.filter(|kept| *kept != in_files) {
             refuse!("the files now say {in_files}, but the kept option {kept} would replace that");

@@ -4,6 +4,7 @@ mod archive;
 mod checker_points;
 mod data_encoding;
 mod destination;
+mod download_settings;
 mod draft;
 mod expectations;
 mod flat_zip;
@@ -16,6 +17,7 @@ mod layouts;
 pub mod line_markers;
 mod oddities;
 mod options;
+mod pasted;
 mod programs;
 mod solution_folder;
 mod solutions;
@@ -85,8 +87,6 @@ pub struct Package {
     pub warnings: Vec<String>,
     /// The options that it has inherited from the current version.
     pub kept: UploadOptions,
-    /// The files are those of a downloaded version.
-    pub is_download: bool,
     content: File,
 }
 
@@ -145,16 +145,21 @@ struct Context<'a> {
 /// Reads and checks a problem. All that can be refused without the test data is refused before that is packed.
 pub fn read(input: Input, given: &UploadOptions, bounds: &Bounds, destination: &Destination) -> Result<Package, Error> {
     check_zip_size(&input, bounds)?;
-    let tree = Tree::open(input, given.encoding.or(destination.kept.encoding))?;
+    let tree = Tree::open(input, given.encoding.or(destination.kept.as_ref().and_then(|kept| kept.encoding)))?;
     // A download already contains the effect of every option.
     let is_download = given.layout != Some(Layout::Pairs) && layouts::download::is_among(&tree);
-    let kept = if is_download { UploadOptions::default() } else { destination.kept.clone() };
+    let kept = destination.kept.clone().filter(|_| !is_download).unwrap_or_default();
     let options = &kept_options::merged(given, &kept);
     let context = Context { options, given, bounds, destination };
-    match options::check_options(options).and_then(|()| check_names(&tree, layouts::read(&tree, context))) {
-        Ok(package) => Ok(Package { kept, ..package }),
-        Err(error) => Err(kept_options::explain(error, &kept)),
+    let explain = |error| kept_options::explain(error, &kept);
+    options::check_options(options).map_err(explain)?;
+    let mut package = check_names(&tree, layouts::read(&tree, context)).map_err(explain)?;
+    if is_download {
+        download_settings::pass_on(&mut package, given, destination);
+    } else {
+        download_settings::check(&package, given, destination).map_err(explain)?;
     }
+    Ok(Package { kept, ..package })
 }
 
 /// A client's zip is already measured while it arrives.
@@ -197,7 +202,7 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
     let mut limits = draft.limits(time_ms, options, &mut warnings)?;
     let rules = judging::read(tree, &draft, context, &mut spool, &mut warnings)?;
     details.stated = kept_options::stated(tree, &draft);
-    kept_options::check(&details.stated, &rules, context)?;
+    kept_options::check(&details.stated, &draft, &rules, context)?;
     details.jury_files = if draft.is_download && !options.states_judging() {
         draft.jury_files.clone()
     } else {
@@ -264,15 +269,7 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
         refuse!("a name in the settings or the options has the character U+0000; remove it");
     }
     let (content, files) = spool.finish();
-    Ok(Package {
-        definition,
-        details,
-        files,
-        warnings,
-        kept: UploadOptions::default(),
-        is_download: draft.is_download,
-        content,
-    })
+    Ok(Package { definition, details, files, warnings, kept: UploadOptions::default(), content })
 }
 
 /// `numbers` says whether the package expects them from its validator.

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::pasted::MINUS_SIGN;
 use crate::some_of;
-
-const MINUS_SIGN: char = '\u{2212}';
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Oddity {

@@ -6,7 +6,7 @@ use judge_relay_judging::job::SOURCE_BYTES_MAX;
 use judge_relay_judging::languages::language_of_extension;
 use judge_relay_judging::problem::{Expectation, Label, Program, SkippedSolution, Solution, SolutionFiles};
 
-use crate::expectations::Expectations;
+use crate::expectations::{Expectations, Expected};
 use crate::programs::Source;
 use crate::solution_folder::{self, Folder};
 use crate::spool::Spool;
@@ -19,6 +19,8 @@ const EXPECTATIONS_FILE: &str = "submissions.yaml";
 
 const SOLUTIONS_MAX: usize = 500;
 const NO_VERDICT: &str = "its folder names no verdict";
+const NO_TIME_LIMIT: &str = "no time limit is derived, because we only follow this key in a readable file, for all \
+                             cases of a solution that has to pass them";
 const NEEDS_JUDGER: &str = "it has several files; upload again once you use `judge-relay judger`";
 
 /// A solution as a layout lists it.
@@ -64,23 +66,35 @@ pub fn in_folders(tree: &Tree) -> Result<Vec<Candidate>, Error> {
     }
     check_count(found.len())?;
     // No verdict depends on the file, so a mistake in it doesn't get the upload rejected.
-    let (expectations, unread) = match Expectations::read(tree) {
-        Ok(read) => {
-            let keys = some_of(read.unchecked.iter().map(String::as_str));
-            (read, (!keys.is_empty()).then(|| format!("these keys aren't checked: {keys}")))
+    let read = Expectations::read(tree);
+    let mut has_unsupported_timing = read.is_err() && Expectations::may_have_timing(tree);
+    let unread = match &read {
+        Ok(Expectations { unchecked, .. }) if unchecked.is_empty() => None,
+        Ok(Expectations { unchecked, .. }) => {
+            Some(format!("these keys aren't checked: {}", some_of(unchecked.iter().map(String::as_str))))
         }
-        Err(error) => (Expectations::default(), Some(format!("only the folders count, because {error}"))),
+        Err(error) => Some(format!("only the folders count, because {error}")),
     };
-    let solutions = found.iter().map(|((folder, name), files)| in_folder(folder, name, files, &expectations));
-    Ok(solutions.chain(unread.map(|reason| Candidate::skipped(EXPECTATIONS_FILE.to_owned(), &reason))).collect())
+    let expectations = read.unwrap_or_default();
+    let mut candidates = Vec::new();
+    for ((folder, name), files) in found {
+        let name = format!("{folder}/{name}");
+        let expected = expectations.of(folder, &name);
+        has_unsupported_timing |= expected.has_unsupported_timing;
+        candidates.push(in_folder(folder, name, &files, expected));
+    }
+    candidates.extend(unread.map(|reason| Candidate::skipped(EXPECTATIONS_FILE.to_owned(), &reason)));
+    if has_unsupported_timing {
+        candidates.push(Candidate::skipped(SkippedSolution::TIME_LIMIT_KEY.to_owned(), NO_TIME_LIMIT));
+    }
+    Ok(candidates)
 }
 
-fn in_folder(folder: &str, name: &str, files: &[&str], expectations: &Expectations) -> Candidate {
-    let name = format!("{folder}/{name}");
-    if expectations.is_python_2(&name) {
+fn in_folder(folder: &str, name: String, files: &[&str], expected: Expected) -> Candidate {
+    let Expected { expectation, is_python_2, .. } = expected;
+    if is_python_2 {
         return Candidate::skipped(name, "it is Python 2");
     }
-    let expectation = expectations.of(folder, &name);
     // Only a solution that has to pass every case is a model for the time limit and for grading.
     let label = match (folder.parse::<Label>(), &expectation) {
         (_, Some(expectation)) if expectation.permitted == [Label::Accepted] => Label::Accepted,
@@ -109,7 +123,8 @@ pub fn read(
     spool: &mut Spool,
     warnings: &mut Vec<String>,
 ) -> Result<(Vec<Solution>, Vec<SkippedSolution>), Error> {
-    check_count(candidates.len())?;
+    let is_note = |one: &&Candidate| matches!(one, Candidate::Skipped(one) if one.path.starts_with(EXPECTATIONS_FILE));
+    check_count(candidates.len() - candidates.iter().filter(is_note).take(2).count())?;
     // The package's scores mean nothing once an option replaces its points.
     let applied = |expectation: &Option<Expectation>| {
         expectation
@@ -164,6 +179,9 @@ pub fn read(
                 }
             }
         }
+    }
+    if let Some(SkippedSolution { reason, .. }) = skipped.iter().find(|one| one.path == EXPECTATIONS_FILE) {
+        warnings.push(format!("submissions.yaml isn't fully used: {reason}"));
     }
     Ok((solutions, skipped))
 }

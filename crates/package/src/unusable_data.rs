@@ -1,6 +1,7 @@
 //! Rejects test data that would fail every correct program. The option `keep_bytes` says that it's meant.
 
 use crate::draft::Draft;
+use crate::pasted::{self, Pasted};
 use crate::tree::Tree;
 use crate::{Error, data_encoding, refuse, some_of};
 
@@ -35,14 +36,32 @@ pub fn check(tree: &Tree, draft: &Draft) -> Result<(), Error> {
             some_of(rich_texts)
         );
     }
-    // A package's answers were written by its own solutions, in whatever encoding those print.
-    for path in answers().filter(|_| draft.is_pairs && tree.encoding.is_none()) {
-        if let Some(line) = data_encoding::first_invalid_line(tree, path, None)? {
-            refuse!(
-                "line {line} of the answer {path} isn't valid UTF-8, which programs print; save it as UTF-8, name its \
-                 encoding with the option encoding, or confirm it with the option keep_bytes"
-            );
-        }
+    // A package's data was written by its own programs, in whatever encoding those print.
+    for case in draft.cases.iter().filter(|_| draft.is_pairs) {
+        check_text(tree, &case.input, false)?;
+        case.answer.iter().try_for_each(|path| check_text(tree, path, true))?;
     }
     Ok(())
+}
+
+fn check_text(tree: &Tree, path: &str, is_answer: bool) -> Result<(), Error> {
+    let code_page = data_encoding::code_page(tree, path, tree.encoding)?;
+    let mut search = pasted::Search::default();
+    let invalid_line = data_encoding::first_invalid_line(tree, path, code_page, |text| search.feed(text))?;
+    match (invalid_line, search.finish()) {
+        (Some(line), _) if is_answer => refuse!(
+            "line {line} of the answer {path} isn't valid UTF-8, which programs print; save it as UTF-8, name its \
+             encoding with the option encoding, or confirm it with the option keep_bytes"
+        ),
+        (None, Some(Pasted { character: '\r', .. })) => refuse!(
+            "{path} has CR without LF, which looks like a line end but isn't one for most programs; save it with LF, \
+             or confirm it with the option keep_bytes"
+        ),
+        (None, Some(Pasted { line, character })) => refuse!(
+            "line {line} of {path} has the character U+{:04X}, which looks like a plain minus, a space or nothing, \
+             so correct programs would fail; retype the line, or confirm it with the option keep_bytes",
+            u32::from(character)
+        ),
+        _ => Ok(()),
+    }
 }

@@ -41,8 +41,8 @@ pub struct Details {
     /// The author's names for the files of [`Definition::jury_programs`], if known.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub jury_files: Vec<String>,
-    /// The limits, the score mode, the checker and its arguments as the files state them, even if options replace them.
-    /// The next upload uses this to tell whether a kept option would hide a change.
+    /// The settings as the author's files state them, even if options replace them, and which ones a download has
+    /// changed since. The next upload uses this to tell whether it would hide or undo a change.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub stated: BTreeMap<String, String>,
     /// The [`UploadOptions`](super::UploadOptions) that were given or kept, by name. A download leaves them out.

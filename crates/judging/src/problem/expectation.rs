@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Label;
 use super::scoring::Points;
+use super::{Label, SkippedSolution, Solution};
 use crate::Verdict;
 
 /// The format's four verdicts for a case are written as the labels that stand for them.
@@ -16,6 +16,21 @@ pub struct Expectation {
     pub required: Vec<Vec<Label>>,
     /// The lowest and the highest score.
     pub score: Option<(Points, Points)>,
+    /// The time limit isn't derived from this solution, even if it has to pass every case.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_untimed: bool,
+}
+
+impl Solution {
+    /// Whether a derived time limit has to leave room for it.
+    pub fn bounds_time_limit(&self) -> bool {
+        self.label == Label::Accepted && self.expectation.as_ref().is_none_or(|expectation| !expectation.is_untimed)
+    }
+}
+
+impl SkippedSolution {
+    /// The path of the entry that says why we can't follow this key. A problem that has it gets no derived time limit.
+    pub const TIME_LIMIT_KEY: &str = "submissions.yaml: use_for_time_limit";
 }
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -45,6 +60,7 @@ impl Expectation {
             permitted: std::iter::once(Accepted).chain(failures.iter().copied()).collect(),
             required: if has_to_fail { vec![failures] } else { Vec::new() },
             score: None,
+            is_untimed: false,
         }
     }
 

@@ -64,9 +64,7 @@ pub async fn set_limits(session: Session<'_>, problem_id: &str, input: Input<Set
     judge_relay_package::check_scaled_times(limits.time_ms, factors).map_err(upload::unreadable)?;
     support::check_time_factors(session, &next.definition).await?;
     next.details.is_time_limit_guessed &= options.time_limit_ms.is_none();
-    if let Some(recorded) = &mut next.details.options {
-        recorded.extend(options.given());
-    }
+    next.details.options.get_or_insert_default().extend(options.given());
     replace(session, &current, &next).await
 }
 

@@ -143,8 +143,7 @@ impl Upload {
         let previous = report::current(session, &problem_id).await?;
         let current = previous.clone().map(|version| (version.definition, version.details));
         let kept = previous.as_ref().filter(|_| keeps_options).map(|version| previous_options::kept(version, &options));
-        let destination =
-            Destination { is_heng: support.is_heng(), current, kept: kept.transpose()?.unwrap_or_default() };
+        let destination = Destination { is_heng: support.is_heng(), current, kept: kept.transpose()? };
         let (package, _slot) =
             on_thread(move || Ok((judge_relay_package::read(input, &options, &bounds, &destination), slot))).await?;
         let package = Arc::new(package.map_err(unreadable)?);
@@ -167,14 +166,11 @@ impl Upload {
             }
             warnings.extend(warning_of_lost_checker(previous, &changes));
         }
-        // Uploading the current version's own download mustn't erase the record of its options.
-        let original =
-            previous.clone().filter(|version| package.is_download && version.has_content(definition, &package.details));
         let new = NewVersion {
             tenant: session.tenant,
             problem_id: &problem_id,
             definition,
-            details: original.as_ref().map_or(&package.details, |version| &version.details),
+            details: &package.details,
             based_on: None,
             by: session.by,
         };

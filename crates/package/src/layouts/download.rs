@@ -119,6 +119,7 @@ pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
         defines_eval: definition.defines_eval,
         named_files: definition.named_files,
         groups: definition.groups,
+        stated_points: None,
         score_mode: Some(details.score_mode),
         is_open: details.is_open,
         is_download: true,

@@ -6,6 +6,7 @@ mod exercises;
 mod expiry;
 mod managing;
 mod route;
+mod settings;
 mod titles;
 mod versions;
 

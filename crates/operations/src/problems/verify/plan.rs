@@ -163,7 +163,7 @@ impl Plan {
                 "python" if command.pypy == Some(true) || (names_pypy && works("pypy")) => "pypy",
                 other => other,
             };
-            let is_measured = self.time_rule.is_some() && solution.label == Label::Accepted;
+            let is_measured = self.time_rule.is_some() && solution.bounds_time_limit();
             let stage = if is_measured { Stage::Measure } else { Stage::Solutions };
             // The judger finds standard and class itself, as for a contestant's source.
             let options = if is_judger { LanguageOptions::new() } else { program.options.clone() };

@@ -1,6 +1,6 @@
 //! Derives a time limit from the accepted solutions.
 
-use judge_relay_judging::problem::{Definition, Limits, TIME_MS, TimeRule};
+use judge_relay_judging::problem::{Definition, Limits, SkippedSolution, TIME_MS, TimeRule};
 use judge_relay_judging::site_languages::SiteLanguages;
 use judge_relay_protocol::Verdict;
 use judge_relay_store::problems::Version;
@@ -27,6 +27,9 @@ pub fn derived(plan: &Plan, definition: &Definition) -> Option<Result<u32, Strin
 
 /// A solution's time counts divided by the factor of its language.
 fn derive(definition: &Definition, site: &SiteLanguages, rule: TimeRule, accepted: &[&Ending]) -> Result<u32, String> {
+    if definition.skipped_solutions.iter().any(|skipped| skipped.path == SkippedSolution::TIME_LIMIT_KEY) {
+        return Err("we can't follow use_for_time_limit in submissions.yaml; state the limit".to_owned());
+    }
     let mut trials = accepted.iter().map(|ending| &ending.trial);
     if let Some(open) = trials.find(|trial| matches!(trial.verdict, None | Some(Verdict::TimeLimitExceeded))) {
         return Err(format!("{} did not finish", open.path));

@@ -23,6 +23,9 @@ const HARMLESS_KEYS: &str = "feedback_level max_submission_number max_user_test_
                              score_precision version";
 /// A misspelling of one of these changes verdicts or scores.
 const JUDGING_KEYS: &str = "infile memory_limit outfile total_value";
+const NO_SCORE_MODE: &str = "task.yaml has no score_mode, so it's max: a user's best submission counts. CMS would use \
+                             max_tokened_last, which counts only the last submission and those with a token, so \
+                             results can be higher here. To choose, set score_mode to max or max_subtask";
 
 pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Draft, Error> {
     let options = context.options;
@@ -63,6 +66,9 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         defines_eval: true,
         ..Draft::default()
     };
+    if draft.score_mode.or(options.score_mode).is_none() {
+        warnings.push(NO_SCORE_MODE.to_owned());
+    }
     settings.fields.retain(|key, _| !key.starts_with("token_"));
     let has_time_limit = draft.time.is_some() || context.given.time_limit_ms.is_some();
     unknown_keys::report(&settings.finish(&[], HARMLESS_KEYS)?, JUDGING_KEYS, has_time_limit, warnings)?;

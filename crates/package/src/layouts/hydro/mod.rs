@@ -74,9 +74,10 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     let mut settings = Settings::read(tree, path.unwrap_or(SETTINGS[0]))?;
     let has_time_limit = settings.fields.contains_key("time") || given.time_limit_ms.is_some();
     let (way, arguments) = way(tree, &mut settings, context, warnings)?;
+    let is_interactive = matches!(way, Way::Interactor(..)) || context.options.interactor.is_some();
     let stem = settings.text("filename")?;
     let file = |extension| stem.as_ref().map(|stem| format!("{stem}.{extension}"));
-    let subtasks = Subtasks::read(tree, &mut settings, warnings)?;
+    let subtasks = Subtasks::read(tree, &mut settings, is_interactive, warnings)?;
     let times = subtasks.limits.iter().map(|limits| quantity(&limits.time, TIME_UNITS));
     let time = one_limit(times, settings.place("time"), ("time_limit_ms", given.time_limit_ms))?;
     let memories = subtasks.limits.iter().map(|limits| quantity(&limits.memory, MEMORY_UNITS));
@@ -106,6 +107,7 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         arguments,
         named_files: NamedFiles { input: file("in"), output: file("out"), are_required: stem.is_some() },
         groups,
+        stated_points: Some(subtasks.stated_points),
         checker_points: Some(CheckerPoints::Hydro),
         included,
         solutions: solutions::in_folders(tree)?,

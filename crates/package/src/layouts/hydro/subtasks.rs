@@ -24,6 +24,12 @@ pub struct Subtasks {
     pub are_stated: bool,
     /// The keys of subtasks and cases that have no effect.
     pub unknown_keys: Vec<String>,
+    /// As in [`Draft::stated_points`](crate::draft::Draft::stated_points).
+    pub stated_points: String,
+    /// An interactor may play another game each time, so subtasks can't share the result of a case.
+    is_interactive: bool,
+    /// How many cases have asked for each name.
+    name_counts: BTreeMap<String, usize>,
 }
 
 /// As they are written.
@@ -73,6 +79,18 @@ impl Subtask {
         })
     }
 
+    /// Unlike its groups, this doesn't depend on how many cases share the points. It's empty for Hydro's default.
+    fn stated_points(&self) -> String {
+        let of_cases = self.cases.iter().map(|(_, score)| score).filter(|score| score.millionths > 0);
+        let of_cases: String = of_cases.map(|score| format!(" {score}")).collect();
+        if self.id == "1" && self.rule == GroupRule::Each && self.score.millionths == 0 && of_cases.is_empty() {
+            return String::new();
+        }
+        let requires: String = self.requires.iter().map(|id| format!(" if {id}")).collect();
+        let score = if self.score.millionths == 0 { "rest".to_owned() } else { self.score.to_string() };
+        format!("{}={score} {}{of_cases}{requires}", self.id, self.rule)
+    }
+
     fn into_group(self, score: Points) -> StatedGroup {
         let (cases, scores): (Vec<usize>, Vec<Points>) = self.cases.into_iter().unzip();
         let worth = match self.rule {
@@ -87,9 +105,14 @@ impl Subtask {
 }
 
 impl Subtasks {
-    pub fn read(tree: &Tree, settings: &mut Settings, warnings: &mut Vec<String>) -> Result<Subtasks, Error> {
+    pub fn read(
+        tree: &Tree,
+        settings: &mut Settings,
+        is_interactive: bool,
+        warnings: &mut Vec<String>,
+    ) -> Result<Subtasks, Error> {
         let limits = Limits { time: "1s".to_owned(), memory: "256m".to_owned() }.overridden(settings)?;
-        let mut all = Subtasks::default();
+        let mut all = Subtasks { is_interactive, ..Subtasks::default() };
         let mut subtasks = Vec::new();
         let ungrouped = settings.list("cases")?;
         if ungrouped.is_empty() {
@@ -107,6 +130,7 @@ impl Subtasks {
             all.add_found(tree, &mut subtasks, &limits, warnings)?;
         }
         subtasks.sort_by_cached_key(|subtask| pairs::natural_order(&subtask.id));
+        all.stated_points = Vec::from_iter(subtasks.iter().map(Subtask::stated_points)).join(", ");
         let scores = share_rest(TOTAL, subtasks.iter().map(|subtask| subtask.score).collect());
         all.groups = subtasks.into_iter().zip(scores).map(|(subtask, score)| subtask.into_group(score)).collect();
         Ok(all)
@@ -118,7 +142,10 @@ impl Subtasks {
             let input = if name == EMPTY_FILE { name } else { super::find(tree, &settings.place("input"), &name)? };
             let answer = settings.text("output")?.filter(|name| name != EMPTY_FILE);
             let answer = answer.map(|name| super::find(tree, &settings.place("output"), &name)).transpose()?;
-            let known = self.cases.iter().position(|case| case.input == input && case.answer == answer);
+            // Each listing within a subtask is another run, which matters if the program or its judge is random.
+            let is_same = |index: &usize| self.cases[*index].input == input && self.cases[*index].answer == answer;
+            let repeats = subtask.cases.iter().filter(|(index, _)| is_same(index)).count();
+            let known = (0..self.cases.len()).filter(is_same).nth(repeats).filter(|_| !self.is_interactive);
             subtask.cases.push((known.unwrap_or(self.cases.len()), settings.points("score")?.unwrap_or_default()));
             self.limits.push(subtask.limits.overridden(&mut settings)?);
             self.unknown_keys.extend(settings.finish(&[], "")?);
@@ -129,10 +156,21 @@ impl Subtasks {
                     (stem, _) if input == EMPTY_FILE => stem.to_owned(),
                     _ => input.clone(),
                 };
+                let name = self.unused_name(name);
                 self.cases.push(Case { is_sample: pairs::is_sample(&name), name, input, answer });
             }
         }
         Ok(subtask)
+    }
+
+    /// The second case that asks for the name `a` gets `a#2`.
+    fn unused_name(&mut self, name: String) -> String {
+        let count = self.name_counts.entry(name.clone()).or_default();
+        *count += 1;
+        match *count {
+            1 => name,
+            count => self.unused_name(format!("{name}#{count}")),
+        }
     }
 
     /// Takes the numbered pairs. A name such as `a2-3` puts its case into the subtask 2.

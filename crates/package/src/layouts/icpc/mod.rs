@@ -98,6 +98,11 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     let of_cases = cases::arguments(tree, &cases, kind, &mut unknown, warnings)?;
     let has_time_limit = time.is_some() || context.given.time_limit_ms.is_some();
     unknown_keys::report(&unknown, JUDGING_KEYS, has_time_limit, warnings)?;
+    // Scoring that the option replaces is only recorded, so that the next upload can tell whether it has changed.
+    let stated_points = (kind.is_scored && context.options.points.is_some()).then(|| {
+        let replaced = scored(tree, cases.clone(), &of_cases, kind, context);
+        replaced.map_or_else(|_| "unsupported".to_owned(), |replaced| groups::summary(&replaced.groups))
+    });
     let Scored { cases, places, groups, folders, checker_points } = if kind.is_scored
         && context.options.points.is_none()
     {
@@ -134,6 +139,7 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         case_arguments,
         passes,
         groups,
+        stated_points,
         folders,
         solutions,
         checker_points,

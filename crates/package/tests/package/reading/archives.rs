@@ -82,7 +82,7 @@ fn line_ends_are_converted_across_chunks_but_never_in_binary_or_kept_data() {
     assert_eq!(windows.definition, packed(unix.as_bytes(), json!({})).definition);
     assert_warns(&windows, "converted in 1.in");
     for (input, fields) in
-        [(&b"a\rb\r"[..], json!({})), (b"\0\r\n", json!({})), (b"\xef\xbb\xbfa\r\n", json!({"keep_bytes": true}))]
+        [(&b"a\nb\r"[..], json!({})), (b"\0\r\n", json!({})), (b"\xef\xbb\xbfa\r\n", json!({"keep_bytes": true}))]
     {
         assert_eq!(data(&packed(input, fields))[0].1, input);
     }

@@ -4,7 +4,7 @@ use judge_relay_judging::problem::scoring::ScoreMode;
 use judge_relay_judging::problem::{Convention, Judging, Limits};
 use serde_json::json;
 
-use super::{assert_refused, assert_warns, groups, jury_source, read, read_with};
+use super::{assert_no_warning, assert_refused, assert_warns, groups, jury_source, read, read_with};
 
 const FILES: &str = include_str!("../../../../../fuzz/corpus/package/cms");
 const GROUPS: &str = include_str!("../../../../../fuzz/corpus/package/cms-groups");
@@ -117,4 +117,13 @@ fn only_a_sum_of_groups_can_be_combined() {
     let graders = include_str!("../../../../../fuzz/corpus/package/graders");
     assert_refused(graders, json!({"score_mode": "max_subtask"}), "graders combine them");
     assert!(read_with(graders, json!({"score_mode": "max"})).definition.folders.is_some());
+}
+
+#[test]
+fn a_missing_score_mode_is_explained() {
+    let package = read(FILES);
+    assert_eq!(package.details.score_mode, ScoreMode::Max);
+    assert_warns(&package, "so it's max: a user's best submission counts. CMS would use max_tokened_last");
+    assert_no_warning(&read(&FILES.replace("title: Add", "score_mode: max")), "score_mode");
+    assert_no_warning(&read_with(FILES, json!({"score_mode": "max"})), "score_mode");
 }

@@ -2,10 +2,10 @@
 
 use judge_relay_judging::Verdict::{Accepted, MemoryLimitExceeded, TimeLimitExceeded, WrongAnswer};
 use judge_relay_judging::problem::scoring::Points;
-use judge_relay_judging::problem::{Definition, Label};
+use judge_relay_judging::problem::{Definition, Label, SkippedSolution};
 use serde_json::json;
 
-use super::{cases, read, read_with};
+use super::{assert_no_warning, assert_warns, cases, read, read_with};
 
 fn package(solutions: &str, expectations: &str) -> String {
     let solutions: String = solutions.split(' ').map(|name| format!("@submissions/{name}\n")).collect();
@@ -76,7 +76,7 @@ fn what_is_not_followed_is_listed() {
         ("accepted: {authors: Ann, model_solution: true, language: python3}", None),
         ("accepted/a.py: {language: python2}", Some("accepted/a.py: it is Python 2")),
         ("accepted: {secret: {required: [AC]}}", Some("aren't checked: accepted.secret")),
-        ("accepted: {use_for_time_limit: false}", Some("aren't checked: accepted.use_for_time_limit")),
+        ("accepted: {use_for_time_limit: false}", None),
         ("accepted: {permitted: [OK]}", Some("only the folders count, because accepted.permitted must list")),
         ("accepted/{a: {score: 1}", Some("braces don't match")),
         ("accepted: {score: [1, 2, 3]}", Some("one number or two")),
@@ -85,4 +85,47 @@ fn what_is_not_followed_is_listed() {
         assert_eq!(reasons.len(), usize::from(expected.is_some()), "{reasons:?}");
         assert!(expected.is_none_or(|part| reasons[0].contains(part)), "{reasons:?}");
     }
+}
+
+#[test]
+fn the_time_limit_follows_use_for_time_limit_or_is_not_derived() {
+    for (expectations, expected) in [
+        ("", Some("accepted/a.py accepted/b.py")),
+        ("own: {permitted: [AC]}", Some("accepted/a.py accepted/b.py")),
+        ("own: {permitted: [AC], use_for_time_limit: lower}", Some("accepted/a.py accepted/b.py own/c.py")),
+        ("accepted/b.py: {use_for_time_limit: false}", Some("accepted/a.py")),
+        ("accepted: {use_for_time_limit: false}\n'*/b.py': {use_for_time_limit: lower}", Some("accepted/b.py")),
+        ("own: {required: [TLE], secret: {use_for_time_limit: upper}}", Some("accepted/a.py accepted/b.py")),
+        ("absent: {sample: {use_for_time_limit: lower}}", Some("accepted/a.py accepted/b.py")),
+        ("own: {permitted: [OK]}", Some("accepted/a.py accepted/b.py")),
+        ("own: {permitted: [AC], sample: {use_for_time_limit: lower}}", None),
+        ("accepted: {secret: {use_for_time_limit: false}}", None),
+        ("own: {permitted: [AC, WA], use_for_time_limit: lower}", None),
+        ("own: {permitted: [AC], use_for_time_limit: lowest}", None),
+        ("own: {permitted: [OK], use_for_time_limit: lower}", None),
+    ] {
+        let definition = read(&package("accepted/a.py accepted/b.py own/c.py", expectations)).definition;
+        let timed = definition.solutions.iter().filter(|one| one.bounds_time_limit()).map(|one| one.path.as_str());
+        let is_derived = definition.skipped_solutions.iter().all(|one| one.path != SkippedSolution::TIME_LIMIT_KEY);
+        assert_eq!(is_derived.then(|| Vec::from_iter(timed).join(" ")).as_deref(), expected, "{expectations}");
+    }
+}
+
+#[test]
+fn the_upload_warns_of_a_file_that_it_does_not_read() {
+    let entries = |count: usize, pattern: &str, keys: &str| -> String {
+        (0..count).map(|number| format!("'{pattern}{number:04}': {{{keys}}}\n")).collect()
+    };
+    let with = |expectations: &str| package("accepted/a.py", expectations);
+    for (files, expected) in [
+        (with(&entries(3000, "accepted/", "permitted: AC")), "only the folders count, because submissions/"),
+        (with("accepted: &a {permitted: AC}\nother: *a"), "aliases are not supported"),
+        (with(&entries(129, "own*", "permitted: AC")), "more than 1024 bytes"),
+        (with("").replace("submissions.yaml", "submissions.yml"), "submissions.yml has settings"),
+        (with("").replace("submissions/submissions.yaml", "submissions.yaml"), "name it submissions/submissions.yaml"),
+    ] {
+        assert_warns(&read(&files), expected);
+    }
+    let plain = entries(500, "accepted/", "permitted: AC") + &entries(200, "accepted/*", "authors: Ann");
+    assert_no_warning(&read(&with(&(plain + &entries(128, "own*", "permitted: AC")))), "submissions.yaml");
 }

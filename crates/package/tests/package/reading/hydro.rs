@@ -103,3 +103,22 @@ fn time_rates_are_time_factors() {
     let replaced = read_with(&files("java: 101"), json!({"time_factors": "go=2"}));
     assert_eq!(json!(replaced.definition.time_percent), json!({"go": 200}));
 }
+
+#[test]
+fn a_case_runs_as_often_as_it_is_listed() {
+    let files = |settings: &str, subtasks: &[&str]| {
+        let subtask = |names: &&str| {
+            let listed = Vec::from_iter(names.split(' ').map(|name| format!("{{input: '{name}.in', output: a.ans}}")));
+            format!("- {{type: sum, cases: [{}]}}\n", listed.join(", "))
+        };
+        let subtasks: String = subtasks.iter().map(subtask).collect();
+        format!("{}@ask.py\n@config.yaml\n{settings}\nsubtasks:\n{subtasks}", cases("a b a#2"))
+    };
+    let repeated = read(&files("", &["a a b a a", "b a"]));
+    assert_eq!(repeated.definition.cases, ["a", "a#2", "b", "a#3", "a#4"]);
+    assert_eq!(groups(&repeated), ["1 50 each [0, 1, 2, 3, 4] []", "2 50 each [2, 0] []"]);
+    assert_eq!(data_text(&repeated).matches(".in\na\n").count(), 4);
+    assert_eq!(read(&files("", &["a a a#2"])).definition.cases, ["a", "a#2", "a#2#2"]);
+    let interactive = read(&files("type: interactive\ninteractor: ask.py", &["a", "a"]));
+    assert_eq!(groups(&interactive), ["1 50 each [0] []", "2 50 each [1] []"]);
+}

@@ -152,7 +152,7 @@ fn a_path_may_be_the_task() {
 }
 
 #[test]
-fn odd_test_data_is_named_and_kept() {
+fn odd_data_of_a_package_is_named_and_kept() {
     // The packer reads 64 KiB at once.
     let filler = "7".repeat((64 << 10) - 1);
     for (answer, expected) in [
@@ -165,16 +165,56 @@ fn odd_test_data_is_named_and_kept() {
         ("“你好” — 世界\n".to_owned(), None),
         ("3 -4\r".to_owned(), None),
     ] {
-        let files = format!("@1.in\n@1.out\n{answer}");
+        let files = format!("@data/secret/1.in\n@data/secret/1.ans\n{answer}");
         let package = read_with(&files, json!({"time_limit_ms": 1000}));
-        assert_eq!(data_text(&package), files);
+        assert_eq!(data_text(&package), format!("@1.in\n@1.out\n{answer}"));
         let warning = package.warnings.concat();
         assert!(
-            expected.map_or(warning.is_empty(), |text| warning.contains(text) && warning.contains("1.out")),
+            expected.map_or(warning.is_empty(), |text| warning.contains(text) && warning.contains("1.ans")),
             "{warning}"
         );
         assert_eq!(read_with(&files, json!({"time_limit_ms": 1000, "keep_bytes": true})).warnings, [""; 0]);
     }
+}
+
+#[test]
+fn pasted_characters_in_pairs_are_rejected() {
+    // The search gets 64 KiB at once.
+    let filler = "7\n".repeat((32 << 10) - 2);
+    for (text, expected) in [
+        ("2\r3\r".to_owned(), Some("CR without LF")),
+        (format!("{filler}777\r4\n"), Some("CR without LF")),
+        ("1\n5 \u{2212}9\n".to_owned(), Some("line 2 of {} has the character U+2212")),
+        (format!("{filler}777\u{2212}4\n"), Some("line 32767 of {} has the character U+2212")),
+        (format!("ö\n{filler}\n\n\n4\u{a0}"), Some("line 32771 of {} has the character U+00A0")),
+        (format!("ö{filler}\u{a0}4\n5\nsix\n"), Some("U+00A0")),
+        ("1e\u{2212}9\n".to_owned(), Some("U+2212")),
+        ("Größe: \u{2212}4\n".to_owned(), Some("U+2212")),
+        ("x = \u{2013}4\n".to_owned(), Some("U+2013")),
+        ("Hello,\u{a0}world\n".to_owned(), Some("U+00A0")),
+        ("4\u{200b}\n".to_owned(), Some("U+200B")),
+        ("张三\n1\u{3000}2\n".to_owned(), Some("U+3000")),
+        ("“你好”\u{3000}— 世界\n".to_owned(), None),
+        ("Voilà\u{a0}: 1\u{202f}000\u{a0}€\nBonjour\u{a0}!\n".to_owned(), None),
+        ("a \u{2212} b ≤ 3\n".to_owned(), None),
+        ("1990\u{2013}1995 \u{2013} it’s over\n".to_owned(), None),
+        ("1990\u{2013}1995\n".to_owned(), None),
+        ("👩\u{200d}💻 1\n".to_owned(), None),
+        ("\u{feff}3\r\n-4\r".to_owned(), None),
+        ("\0\r1\u{a0}".to_owned(), None),
+    ] {
+        for (path, other) in [("1.in", "1.out"), ("1.out", "1.in")] {
+            let files = files_of(format!("@{other}\n@{path}\n{text}").as_bytes());
+            let rejection = read_both(&files, json!({})).err().map(|error| error.to_string());
+            assert_eq!(rejection.is_some(), expected.is_some(), "{text:.40}: {rejection:?}");
+            if let Some((rejection, expected)) = rejection.zip(expected) {
+                assert!(rejection.contains(&expected.replace("{}", path)) && rejection.contains(path), "{rejection}");
+                read_both(&files, json!({"keep_bytes": true})).unwrap();
+            }
+        }
+    }
+    let in_code_page = read_both(&files_of(b"@1.in\n@1.out\n4\xa0\n"), json!({"encoding": "windows-1252"}));
+    assert!(in_code_page.unwrap_err().to_string().contains("U+00A0"));
 }
 
 #[test]
