@@ -110,6 +110,8 @@ pub enum ApiError {
     ShuttingDown,
     /// 503: a grading has reached its deadline.
     GradingUnfinished,
+    /// 503: an upload's trial hasn't finished. The text says how to resume it.
+    TrialUnfinished(String),
     /// 503: the stored copy of a problem's file differs from what was uploaded, or cannot be read.
     FileDamaged,
     /// 503: Redis failed.
@@ -184,6 +186,7 @@ impl ApiError {
             | ApiError::TooManyStreams(_)
             | ApiError::TooManyReports
             | ApiError::GradingUnfinished
+            | ApiError::TrialUnfinished(_)
             | ApiError::ShuttingDown => StatusCode::SERVICE_UNAVAILABLE,
             ApiError::Internal => StatusCode::INTERNAL_SERVER_ERROR,
         }
@@ -232,6 +235,7 @@ impl ApiError {
             }
             ApiError::TooManyRuns => ("too-many-runs", "Too many runs are waiting"),
             ApiError::ShuttingDown => ("shutting-down", "This replica is shutting down"),
+            ApiError::TrialUnfinished(_) => ("trial-unfinished", "The upload's trial hasn't finished"),
             ApiError::GradingUnfinished => ("grading-unfinished", "The grading has reached its deadline"),
             ApiError::BodyTooSlow => ("body-too-slow", "The body did not arrive in time"),
             ApiError::KeyTaken(_) | ApiError::CommandKeyTaken(..) => {
@@ -291,6 +295,7 @@ impl ApiError {
             ApiError::GradingUnfinished => {
                 "Send the same files again to continue. The status shows whether judging is held up.".to_owned()
             }
+            ApiError::TrialUnfinished(why) => why.clone(),
             ApiError::BadBody(what) => format!("{what}. Send one JSON document in UTF-8."),
             ApiError::Unauthenticated => {
                 "Send the header Authorization: Bearer <token> with a token that is neither revoked nor expired.".to_owned()
@@ -463,6 +468,7 @@ impl From<OperationError> for ApiError {
             OperationError::NeedsSharedControls => ApiError::NeedsSharedControls,
             OperationError::OutlivesCaller(own_expiry) => ApiError::OutlivesCaller(own_expiry),
             OperationError::TooManyRuns => ApiError::TooManyRuns,
+            OperationError::TrialUnfinished(why) => ApiError::TrialUnfinished(why),
             OperationError::Store(error) => error.into(),
         }
     }

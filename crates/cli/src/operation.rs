@@ -192,7 +192,7 @@ pub(super) fn refusal(error: OperationError) -> StoreResult<CommandOutput> {
         OperationError::NoSuchName(what, names) => {
             format!("there is no such {what}; the {what}s are {}", names.join(", "))
         }
-        OperationError::NotNow(reason) => reason,
+        OperationError::NotNow(reason) | OperationError::TrialUnfinished(reason) => reason,
         OperationError::KeyTaken(what, id) => {
             format!("{} {id} was made with this key and other options; use a new key", what.to_lowercase())
         }

@@ -1,4 +1,6 @@
-//! A jury member uploads a problem with a broken checker, mends it, and verifies it.
+//! A jury member uploads problems that are tried and verified, and mends those that fail.
+
+use std::path::Path;
 
 use super::{ADMIN_TOKEN, Dashboard, json};
 use crate::harness::app::TestApp;
@@ -31,6 +33,28 @@ fn package(checker: &str) -> Vec<u8> {
     ])
 }
 
+/// Fills in the page's upload form, up to the confirmation.
+async fn upload(dashboard: &Dashboard, path: &Path, zip: &[u8]) {
+    std::fs::write(path, zip).unwrap();
+    dashboard.browser.press("[data-opens=upload]").await;
+    dashboard.browser.write("[name=zip]", path.to_str().unwrap()).await;
+    dashboard.browser.press("form[data-uploading] button").await;
+}
+
+/// Closes the dialog that follows an upload, and returns its text.
+async fn close_warnings(dashboard: &Dashboard) -> String {
+    let text = dashboard.browser.until("document.querySelector('dialog[aria-label*=\":\"]')?.innerText").await;
+    dashboard.browser.press("dialog button").await;
+    text.to_string()
+}
+
+async fn until_checks_are(dashboard: &Dashboard, text: &str) {
+    dashboard
+        .browser
+        .until(&format!("document.querySelector('#checks')?.textContent.trim() === {}", json!(text)))
+        .await;
+}
+
 #[actix::test]
 async fn a_broken_checker_is_mended_and_verified() {
     let app = TestApp::builder().judger("cpp,python").in_process().await;
@@ -39,12 +63,7 @@ async fn a_broken_checker_is_mended_and_verified() {
     let database = &dashboard.app.database.client;
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("split (1).zip");
-    let choose = async |checker: &str| {
-        std::fs::write(&path, package(checker)).unwrap();
-        browser.press("[data-opens=upload]").await;
-        browser.write("[name=zip]", path.to_str().unwrap()).await;
-        browser.press("form[data-uploading] button").await;
-    };
+    let choose = async |checker: &str| upload(&dashboard, &path, &package(checker)).await;
     let confirm = async || browser.press("dialog button[value=yes]").await;
     let check = async |name: &str| {
         for width in [390, 1280] {
@@ -60,7 +79,19 @@ async fn a_broken_checker_is_mended_and_verified() {
     assert!(!dialog.contains("--") && !dialog.contains("keep_bytes"), "{dialog}");
     dashboard.keep_picture("upload-warnings").await;
     confirm().await;
+    let output = browser.until("document.querySelector('dialog samp')?.innerText").await;
+    assert!(output.as_str().unwrap().lines().any(|line| line.ends_with("|     return WRONG")), "{output}");
+    check("upload-rejected").await;
+    browser.press("dialog button").await;
+    browser.run("document.querySelector('form[data-uploading] details').open = true").await;
+    browser.press("[name=skip_trial]").await;
+    browser.press("form[data-uploading] button").await;
+    browser.until_it_says("even if its checker or other programs don't work").await;
+    confirm().await;
     browser.until_it_says("split · Version 1").await;
+    browser.until_it_says("Not tried").await;
+    browser.press("#trial button").await;
+    confirm().await;
     browser.until_it_says("validate.cc:8:").await;
     browser.press(".jury-source summary").await;
     browser.until("document.querySelector('.jury-source [data-line=\"8\"]')?.innerText.includes('return WRONG')").await;
@@ -75,7 +106,7 @@ async fn a_broken_checker_is_mended_and_verified() {
     choose(CHECKER).await;
     confirm().await;
     browser.until_it_says("split · Version 2").await;
-    browser.until_it_says("Compiles").await;
+    until_checks_are(&dashboard, "Passed the trial Not verified").await;
     dashboard.call("/v1/admin/lanes/rejudge:pause", &json!(null)).await;
     browser.press("[data-opens=verification]").await;
     confirm().await;
@@ -89,6 +120,7 @@ async fn a_broken_checker_is_mended_and_verified() {
     dashboard.call("/v1/admin/lanes/rejudge:resume", &json!(null)).await;
     browser.until_it_says("Solutions with the expected verdict: 2 / 3").await;
     browser.until_it_says("NameError: name 'misspelt_name'").await;
+    until_checks_are(&dashboard, "Passed the trial Didn't pass verification").await;
     check("verification").await;
     let shadow = browser.run("return document.querySelector('[data-key$=\"small.py\"] a').href").await;
     browser.press("[data-key=derived] button").await;
@@ -107,6 +139,65 @@ async fn a_broken_checker_is_mended_and_verified() {
     dashboard.go(&format!("problems/{verified}")).await;
     browser.until_it_says("split · Version 2").await;
     assert_eq!(browser.run("return document.querySelector('#checker, #verification')").await, json!(null));
+    until_checks_are(&dashboard, "Passed the trial Didn't pass verification").await;
+}
+
+fn exercise(driver: &str, solution: &str) -> Vec<u8> {
+    zip_of(&[
+        ("1.in", "2\n"),
+        ("1.out", "4\n"),
+        ("include/python/main.py", driver),
+        ("submissions/accepted/model.py", solution),
+    ])
+}
+
+#[actix::test]
+async fn an_upload_waits_for_its_trial_and_its_verification() {
+    const DRIVER: &str = "import solution\nprint(solution.twice(int(input())))\n";
+    const SOLUTION: &str = "def twice(number): return 2 * number\n";
+    let dashboard = Dashboard::open(TestApp::builder().judger("python").in_process().await, ADMIN_TOKEN).await;
+    let browser = &dashboard.browser;
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("twice.zip");
+    let confirm = async || browser.press("dialog button[value=yes]").await;
+
+    // A first upload doesn't wait for a paused lane. Only its response says so.
+    dashboard.call("/v1/admin/lanes/default:pause", &json!(null)).await;
+    dashboard.go("problems").await;
+    upload(&dashboard, &path, &exercise(DRIVER, SOLUTION)).await;
+    confirm().await;
+    let warnings = close_warnings(&dashboard).await;
+    assert!(!warnings.contains("guess"), "{warnings}");
+    until_checks_are(&dashboard, "Hasn't passed the trial Not verified").await;
+    browser.until_it_says("Driver Being tried").await;
+    dashboard.call("/v1/admin/lanes/default:resume", &json!(null)).await;
+    until_checks_are(&dashboard, "Passed the trial Not verified").await;
+
+    dashboard.call("/v1/admin/lanes/default:pause", &json!(null)).await;
+    let driver = format!("# Version 2\n{DRIVER}");
+    upload(&dashboard, &path, &exercise(&driver, SOLUTION)).await;
+    confirm().await;
+    browser.until_it_says("The trial hasn't finished yet").await;
+    dashboard.check("trial-unfinished").await;
+    assert_eq!(dashboard.read("/v1/admin/problems/twice").await["version"], 1);
+    dashboard.call("/v1/admin/lanes/default:resume", &json!(null)).await;
+    confirm().await;
+    browser.until_it_says("twice · Version 2").await;
+
+    upload(&dashboard, &path, &exercise(&driver, &SOLUTION.replace('2', "3"))).await;
+    browser.press("dialog [name=verify]").await;
+    dashboard.check("upload-verify").await;
+    confirm().await;
+    browser.until("!document.querySelector('dialog [value=yes]') && document.querySelector('dialog')").await;
+    browser.until_it_says("model.py").await;
+    assert_eq!(dashboard.read("/v1/admin/problems/twice").await["version"], 2);
+
+    dashboard.go("problems/twice").await;
+    upload(&dashboard, &path, &exercise(&driver, &SOLUTION.replace("2 *", "number +"))).await;
+    browser.press("dialog [name=verify]").await;
+    confirm().await;
+    browser.until_it_says("twice · Version 3").await;
+    until_checks_are(&dashboard, "Passed the trial Passed verification").await;
 }
 
 #[actix::test]

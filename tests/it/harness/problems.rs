@@ -4,6 +4,7 @@ use std::io::Write;
 
 use judge_relay_judging::problem::UploadOptions;
 use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem};
+use judge_relay_operations::problems::verify::Demands;
 use judge_relay_operations::{Outcome, Session};
 use judge_relay_store::Pool;
 
@@ -37,7 +38,7 @@ pub fn zip_of_pairs(cases: &[(&str, &str)]) -> Vec<u8> {
     zip_of(&files.collect::<Vec<_>>())
 }
 
-/// Uploads a zip, as the route does.
+/// Uploads a zip as the route does, but without a trial.
 pub async fn upload_zip(
     pool: &Pool,
     tenant: &str,
@@ -49,7 +50,8 @@ pub async fn upload_zip(
     file.write_all(zip).unwrap();
     let session = Session { pool, tenant, by: "the test", store_limit: PATIENCE };
     let upload = Upload::begin(session, problem_id, options)?.keep_options(false);
-    upload.finish(session, Input::Uploaded(file), 256 << 20, ()).await
+    let upload = upload.demand(Demands { skips_trial: true, ..Demands::default() });
+    upload.finish(session, Input::Uploaded(file), 256 << 20, (), std::future::pending()).await
 }
 
 /// Uploads these inputs and answers with the default options. `current.id` and `current.version` name the version.

@@ -1,9 +1,12 @@
 //! `/v1/admin/problems`: uploading and reading problems.
 
+use std::time::Duration;
+
 use actix_web::{HttpResponse, web};
 use judge_relay_judging::problem::UploadOptions;
 use judge_relay_operations::problems::report::{self, ProblemList, ProblemReport};
 use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem};
+use judge_relay_operations::problems::verify::Demands;
 use utoipa::ToSchema;
 
 use crate::auth::Caller;
@@ -12,6 +15,9 @@ use crate::error::ApiError;
 use crate::limits::bodies::discard;
 use crate::query::{QueryString, query};
 use crate::{Api, spooled_body};
+
+/// How long an upload waits for its solutions. Our clients give up after ten minutes.
+const VERIFY_WAIT: Duration = Duration::from_mins(9);
 
 /// A zip that contains an ICPC, Polygon, Hydro, CMS or IOI package, or pairs of files such as `1.in` and `1.out`.
 #[derive(ToSchema)]
@@ -104,13 +110,17 @@ query! {
         /// Use the current version's values for any options that you leave out. The default is true. A downloaded
         /// version doesn't inherit any.
         keep_options: Option<bool> = boolean(),
-        /// Report the warnings and changes without storing anything.
+        /// Report the warnings and changes without storing or trying anything.
         dry_run: Option<bool> = boolean(),
+        /// Verify the problem's solutions first, and reject the upload unless they pass.
+        verify: Option<bool> = boolean(),
+        /// Don't try the problem's own programs, such as its checker, before the version becomes current.
+        skip_trial: Option<bool> = boolean(),
     }
 }
 
-/// Uploads a new version of a problem. Uploading the same content with the same options doesn't change anything, so
-/// it's safe to retry the request.
+/// Uploads a new version of a problem. If its own programs have changed, the judger tries them first. Uploading the same
+/// content with the same options doesn't change anything, so it's safe to retry the request.
 #[utoipa::path(
     put, path = "/v1/admin/problems/{problem_id}", tag = "operators",
     params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
@@ -120,13 +130,15 @@ query! {
          description = "This was a dry run, or the current version already has this content", body = UploadedProblem),
         (status = 201, description = "A new version was created and is now the current one", body = UploadedProblem),
         (status = 408, description = "The request body stalled for too long"),
-        (status = 409, description = "The replica can't write temporary files"),
+        (status = 409,
+         description = "The problem changed during the trial, `verify` needs a judge that isn't running, or the \
+             replica can't write temporary files"),
         (status = 413, description = "The zip is larger than `JUDGE_RELAY_UPLOAD_BYTES`"),
         (status = 415, description = "The request has a `Content-Encoding` header"),
-        (status = 422, description = "The files or the options were rejected"),
+        (status = 422, description = "The files or the options were rejected, or the trial failed"),
         (status = 503,
-            description = "PostgreSQL is unavailable, or too many uploads are in progress. Retry after the \
-                `Retry-After` delay"),
+            description = "The trial hasn't finished, PostgreSQL is unavailable, or too many uploads are in \
+                progress. Retry after the `Retry-After` delay"),
     ),
 )]
 pub async fn upload(
@@ -139,7 +151,9 @@ pub async fn upload(
     let receive = async {
         let (options, mode) = query.read()?;
         super::known_tenant(&call).await?;
+        let verify_within = (mode.verify == Some(true)).then_some(VERIFY_WAIT);
         let upload = Upload::begin(session, &id, options)?
+            .demand(Demands { verify_within, skips_trial: mode.skip_trial == Some(true) })
             .keep_options(mode.keep_options != Some(false))
             .dry_run(mode.dry_run == Some(true));
         let slot = call.api.uploads.take(call.tenant()).ok_or(ApiError::TooManyUploads)?;
@@ -152,7 +166,8 @@ pub async fn upload(
             return Err(error);
         }
     };
-    let uploaded = upload.finish(session, Input::Uploaded(zip), call.api.access.upload_bytes, slot).await?;
+    let stop = call.api.registry.drain_begins();
+    let uploaded = upload.finish(session, Input::Uploaded(zip), call.api.access.upload_bytes, slot, stop).await?;
     Ok(stored(&uploaded))
 }
 

@@ -10,8 +10,8 @@ use super::problems::stored;
 use crate::call::{Call, Operate, Reply};
 use crate::error::ApiError;
 
-/// Starts a verification, which either judges the solutions that came with a problem's current version or just compiles
-/// its checker.
+/// Starts a verification, which either judges the solutions that came with a problem's current version or only tries its
+/// own programs.
 #[utoipa::path(
     post, path = "/v1/admin/problems/{problem_id}/verifications", tag = "operators",
     params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),

@@ -4,7 +4,7 @@ use judge_relay_base::visible;
 use judge_relay_judging::problem::difference::Change;
 use judge_relay_judging::problem::scoring::ScoreMode;
 use judge_relay_operations::common::shell::{self, option};
-use judge_relay_operations::problems::report::{self, ProblemGroup, ProblemVersion};
+use judge_relay_operations::problems::report::{self, Checks, ProblemGroup, ProblemVersion};
 use judge_relay_operations::{Outcome, Session};
 use judge_relay_store::reports::selection::Count;
 
@@ -48,6 +48,7 @@ pub(super) async fn show(session: Session<'_>, id: &str, number: Option<i32>) ->
         describe(session.tenant, &report.shown),
         format!("case names:   {}", case_names(&report.cases)),
     ];
+    lines.extend(describe_checks(&report.shown, report.checks));
     lines.extend(describe_changes(&report.changes));
     lines.push(format!("\n{}", versions_table(&report.versions)));
     lines.extend(offer_comparison(session.tenant, id, report.outdated_verdicts));
@@ -127,6 +128,19 @@ pub(super) fn describe(tenant: &str, version: &ProblemVersion) -> String {
         lines.push(format!("solutions:    {}, for `{}`", version.solution_count, visible::line(&verify)));
     }
     lines.join("\n")
+}
+
+/// Whether its programs were tried and its solutions verified, as far as it has any.
+pub(super) fn describe_checks(version: &ProblemVersion, checks: Checks) -> Option<String> {
+    let trial = checks.tried.map(|tried| if tried { "programs tried" } else { "programs untried" });
+    let verification = match checks.verified {
+        _ if version.solution_count == 0 => None,
+        Some(true) => Some("verification passed"),
+        Some(false) => Some("verification failed"),
+        None => Some("not verified"),
+    };
+    let parts = Vec::from_iter(trial.into_iter().chain(verification));
+    (!parts.is_empty()).then(|| format!("checks:       {}", parts.join(", ")))
 }
 
 /// The difference from the version before, one change on each line.

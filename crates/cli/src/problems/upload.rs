@@ -1,7 +1,9 @@
 //! `problems upload`.
 
+use std::future::pending;
 use std::path::PathBuf;
 use std::str::FromStr;
+use std::time::Duration;
 
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
@@ -9,12 +11,11 @@ use judge_relay_base::visible;
 use judge_relay_judging::encoding::Encoding;
 use judge_relay_judging::problem::scoring::ScoreMode;
 use judge_relay_judging::problem::{CheckerPoints, Convention, Layout, Policy, UploadOptions};
-use judge_relay_operations::common::shell;
 use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem, WHOLE_UPLOAD};
+use judge_relay_operations::problems::verify::Demands;
 use judge_relay_operations::{OperationError, Outcome, Session};
 
-use super::report::{describe, describe_changes, offer_comparison};
-use super::verify::{Compilation, compile_checker};
+use super::report::{describe, describe_changes, describe_checks, offer_comparison};
 use crate::operation::{CommandOutput, refused};
 
 #[derive(Args)]
@@ -116,9 +117,15 @@ pub(super) struct Arguments {
     /// version doesn't inherit any.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     keep_options: Option<bool>,
-    /// Show the warnings and changes, without storing anything.
+    /// Show the warnings and changes, without storing or trying anything.
     #[arg(long)]
     dry_run: bool,
+    /// Verify the problem's solutions first, and reject the upload unless they pass.
+    #[arg(long)]
+    verify: bool,
+    /// Don't try the problem's own programs, such as its checker, before the version becomes current.
+    #[arg(long)]
+    skip_trial: bool,
     /// The maximum size of the zip, or of a folder's test data once it's zipped. Unpacked, the test data can be up to
     /// four times this size.
     #[arg(long, value_name = "BYTES", env = "JUDGE_RELAY_UPLOAD_BYTES", default_value_t = 256 << 20,
@@ -164,29 +171,19 @@ impl Arguments {
 }
 
 pub(super) async fn upload(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
+    let demands =
+        Demands { verify_within: arguments.verify.then_some(Duration::MAX), skips_trial: arguments.skip_trial };
     let uploaded = async {
         let upload = Upload::begin(session, &arguments.id, arguments.options())?
             .keep_options(arguments.keep_options != Some(false))
+            .demand(demands)
             .dry_run(arguments.dry_run);
-        upload.finish(session, Input::Local(arguments.path.clone()), arguments.upload_bytes, ()).await
+        if arguments.verify && !arguments.dry_run {
+            err!("The upload waits for its solutions' verdicts. If you stop it, repeat it to resume.");
+        }
+        upload.finish(session, Input::Local(arguments.path.clone()), arguments.upload_bytes, (), pending()).await
     };
-    let mut uploaded = match uploaded.await {
-        Ok(uploaded) if !uploaded.dry_run && uploaded.current.has_jury_program() => uploaded,
-        other => return output(session, other),
-    };
-    // The version is stored, so only a mistake in the problem itself may fail the command.
-    let Compilation { errors, warnings } = compile_checker(session, &arguments.id).await.unwrap_or_else(|_| {
-        let verify = shell::command_on("problems verify", &arguments.id, session.tenant);
-        let warning = format!("the checker or interactor was not compiled; try it with `{verify}`");
-        Compilation { errors: Vec::new(), warnings: vec![warning] }
-    });
-    let mut text = text(session.tenant, &uploaded);
-    for (kind, messages) in [("warning", &warnings), ("error", &errors)] {
-        text.extend(messages.iter().map(|message| format!("\n{kind}: {}", message.replace('\n', "\n    "))));
-    }
-    let has_compiled = errors.is_empty();
-    uploaded.warnings.extend(warnings.into_iter().chain(errors));
-    Ok(CommandOutput::of(&uploaded, text, has_compiled))
+    output(session, uploaded.await)
 }
 
 /// The output of a command that may add a version.
@@ -194,7 +191,10 @@ pub(super) fn output(session: Session<'_>, uploaded: Outcome<UploadedProblem>) -
     match uploaded {
         Ok(uploaded) => Ok(CommandOutput::of(&uploaded, text(session.tenant, &uploaded), true)),
         Err(OperationError::Invalid(problems)) if problems.iter().all(|problem| problem.path == WHOLE_UPLOAD) => {
-            Ok(refused(problems.into_iter().map(|problem| problem.rule).collect::<Vec<_>>().join("; ")))
+            let why = problems.into_iter().map(|problem| problem.rule).collect::<Vec<_>>().join("; ");
+            // A compiler's message needs its lines. They're indented, so that none passes for a message of ours.
+            let text = visible::lines(&why).replace('\n', "\n  ");
+            Ok(CommandOutput { text, ..refused(why) })
         }
         Err(error) => Err(error),
     }
@@ -210,15 +210,13 @@ fn text(tenant: &str, uploaded: &UploadedProblem) -> String {
         false => format!("Nothing changed: version {number} of problem {id} has this content."),
     }];
     lines.push(describe(tenant, current));
+    lines.extend(describe_checks(current, uploaded.checks).filter(|_| !dry_run));
     if !kept_options.is_empty() {
         lines.push(format!("kept options: {}", visible::line(&kept_options.join(", "))));
     }
     lines.extend(describe_changes(changes));
-    lines.extend(warnings.iter().map(|warning| format!("warning: {}", visible::line(warning))));
-    if !dry_run && !current.drivers.is_empty() && current.solution_count > 0 {
-        let verify = shell::command_on("problems verify", &current.problem_id, tenant);
-        lines.push(format!("Before anybody submits, test the drivers with `{}`.", visible::line(&verify)));
-    }
+    lines
+        .extend(warnings.iter().map(|warning| format!("warning: {}", visible::lines(warning).replace('\n', "\n    "))));
     lines.extend(outdated_verdicts.and_then(|count| offer_comparison(tenant, &current.problem_id, count)));
     lines.join("\n")
 }

@@ -1,21 +1,16 @@
-//! `problems verify`, and the compilation of a checker after its upload.
-
-use std::time::{Duration, Instant};
+//! `problems verify`.
 
 use clap::Args;
 use judge_relay_judging::problem::case_title_among;
 use judge_relay_judging::problem::scoring::rounded;
 use judge_relay_operations::common::shell;
 use judge_relay_operations::problems::report;
-use judge_relay_operations::problems::verify::{self, CompileFailure, StartVerification, Trial, Verification};
+use judge_relay_operations::problems::verify::{self, StartVerification, Trial, Verification};
 use judge_relay_operations::{Outcome, Session};
 use serde::Serialize;
 
 use crate::operation::{CommandOutput, operate_again};
 use crate::waiting;
-
-/// The longest wait of an upload for the compiler.
-const COMPILE_WAIT: Duration = Duration::from_secs(45);
 
 #[derive(Args)]
 pub(super) struct Arguments {
@@ -64,7 +59,7 @@ pub(super) async fn verify(session: Session<'_>, arguments: &Arguments) -> Outco
     if count > 0 {
         err!("Solutions to judge: {count}. Waiting for the verdicts, at most {} s.", arguments.timeout);
     }
-    let mut verification = follow(session, started, Duration::MAX).await?;
+    let mut verification = follow(session, started).await?;
     let version =
         operate_again(async || report::find(session, &arguments.id, Some(verification.version)).await).await?;
     let current_ms = version.definition.limits.time_ms;
@@ -86,42 +81,12 @@ pub(super) async fn verify(session: Session<'_>, arguments: &Arguments) -> Outco
     Ok(CommandOutput::of(&verified, text(&verified, &version.definition.cases), verified.verification.passed))
 }
 
-/// What the test of a problem's checker and interactor has found.
-#[derive(Default)]
-pub(super) struct Compilation {
-    /// One for each program that doesn't compile.
-    pub errors: Vec<String>,
-    pub warnings: Vec<String>,
-}
-
-/// Tests the problem's checker and interactor if a judger is running.
-pub(super) async fn compile_checker(session: Session<'_>, problem_id: &str) -> Outcome<Compilation> {
-    if !verify::can_compile(session).await? {
-        return Ok(Compilation::default());
-    }
-    let command = StartVerification { checker_only: Some(true), ..StartVerification::default() };
-    let started = verify::start(session, problem_id, command.into()).await?;
-    let Verification { finished, compile_failures, mut warnings, .. } = follow(session, started, COMPILE_WAIT).await?;
-    let errors = compile_failures.iter().map(|CompileFailure { program, message }| {
-        format!("the {program} does not compile, so no submission can be judged:\n{}", message.trim_end())
-    });
-    if !finished {
-        warnings.push(format!(
-            "the checker or interactor was not tested within {} s; the problem's page in the dashboard will show \
-             the result",
-            COMPILE_WAIT.as_secs()
-        ));
-    }
-    Ok(Compilation { errors: errors.collect(), warnings })
-}
-
-/// Returns the verification at its end, or after `wait`. The command takes the steps too, so it ends without a replica.
-async fn follow(session: Session<'_>, started: Verification, wait: Duration) -> Outcome<Verification> {
-    let start = Instant::now();
+/// Returns the verification at its end. The command takes the steps too, so it ends without a replica.
+async fn follow(session: Session<'_>, started: Verification) -> Outcome<Verification> {
     let poll = async || {
         verify::advance(session, started.id).await?;
         let verification = verify::read(session, started.id).await?;
-        Ok((verification.finished || start.elapsed() >= wait).then_some(verification))
+        Ok(verification.finished.then_some(verification))
     };
     let explain = async || {
         let Verification { warnings, .. } = verify::read(session, started.id).await?;
@@ -143,6 +108,7 @@ fn text(Verified { verification: verified, stored_version }: &Verified, case_nam
     lines.extend(verified.derived_time_limit_ms.map(|time| format!("Derived time limit: {time} ms.")));
     lines.extend(stored_version.map(|number| format!("It is stored as version {number}.")));
     lines.extend(verified.warnings.iter().map(|warning| format!("warning: {warning}")));
+    lines.extend(verified.compile_failures.iter().map(|failure| format!("error: {failure}")));
     let agreeing = solutions.iter().filter(|trial| trial.agrees).count();
     lines.push(match solutions.len() + verified.waiting.len() {
         0 => {
@@ -150,7 +116,7 @@ fn text(Verified { verification: verified, stored_version }: &Verified, case_nam
         }
         all if agreeing == all && !verified.passed => {
             format!(
-                "Version {version}: all solutions agree with their folders, but it fails because of a warning above."
+                "Version {version}: all solutions agree with their folders, but it fails because of a message above."
             )
         }
         all => format!("Version {version}: {agreeing} of {all} solutions agree with their folders."),

@@ -15,7 +15,10 @@ const RETRY_WITHIN_MS = 10 * 60_000;
  * @property {RequestBody} body The same, with what the preview and the confirmation have added.
  * @property {string} key The idempotency key.
  * @property {number} [sentAt] When it was last tried.
- * @typedef {{action: string, number?: string | number}} Confirmed `number` is the count of the preview.
+ * @typedef {object} Confirmed
+ * @property {string} action
+ * @property {string | number} [number] The count of the preview.
+ * @property {ApiObject} [upload] The response to an upload's dry run.
  */
 
 /**
@@ -63,10 +66,10 @@ async function confirmAction(form, button, body) {
     content.push(...previewOf(response, body));
     document.dispatchEvent(new CustomEvent("previewed", { detail: { form, response, content } }));
   }
+  let upload;
   if (form.dataset.uploading) {
-    toast(form.dataset.uploading);
-    content.push(...uploadPreviewOf(form, await callApi(form, { dry_run: "true" })));
-    toast("");
+    upload = await toastUntil(form.dataset.uploading, callApi(form, { dry_run: "true" }));
+    content.push(...uploadPreviewOf(form, upload), verifyBoxOf(form, upload, body));
   }
   const isDestructive = button.matches(".danger");
   const hasEffect = number || form.dataset.evenIfNone !== undefined;
@@ -80,7 +83,7 @@ async function confirmAction(form, button, body) {
   if (reasonText) body.reason = reasonText;
   else if (button.matches(".with-reason")) delete body.reason;
   if (answer !== "yes") return null;
-  return form.dataset.preview === undefined ? { action } : { action, number };
+  return form.dataset.preview === undefined ? { action, upload } : { action, number };
 }
 
 /**
@@ -149,10 +152,12 @@ async function act(form, button) {
     endEditing();
     return toast(nothingChanged);
   }
+  /** @type {Confirmed | null} */
   const confirmed = form.dataset.confirm ? await confirmAction(form, button, body) : { action: button.textContent };
   if (!confirmed) return;
-  if (form.dataset.uploading) toast(form.dataset.uploading);
-  const { done, changed, refused } = await execute(form, request);
+  const outcome = await (confirmed.upload ? executeUpload(form, request, confirmed.upload) : execute(form, request));
+  if (!outcome) return;
+  const { done, changed, refused } = outcome;
   typedReasons.delete(form);
   // A URL may contain a password.
   for (const field of all(form, "input", "[type=url]")) field.value = field.defaultValue;
@@ -162,11 +167,10 @@ async function act(form, button) {
   /** @type {string[]} */
   const warnings = (done.warnings ?? []).filter((/** @type {unknown} */ warning) => typeof warning === "string");
   if (done.changed === false && form.dataset.unchanged) warnings.unshift(form.dataset.unchanged);
-  const paragraphs = warnings.map((text) => make("p", {}, apiText(text)));
-  // The confirmation of an upload has shown them, and the section of a verification will.
-  const areShown = form.dataset.uploading || "checker_only" in done;
-  if (warnings.length && !areShown) await ask(`${confirmed.action}: ${words.done}`, paragraphs);
-  if (form.dataset.uploading) await compileChecker(form, done).then(() => toast(""));
+  const previewed = confirmed.upload ? [form.dataset.unchanged, ...confirmed.upload.warnings] : [];
+  const paragraphs = warnings.filter((text) => !previewed.includes(text)).map((text) => make("p", {}, apiText(text)));
+  // A verification's section shows its warnings.
+  if (paragraphs.length && !("checker_only" in done)) await ask(`${confirmed.action}: ${words.done}`, paragraphs);
   if (form.dataset.then) {
     // The tenant follows the id, if another one was named.
     const [place, query] = form.dataset.then.split("?");

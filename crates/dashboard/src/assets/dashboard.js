@@ -58,6 +58,18 @@ function toast(text) {
   toastTimer = setTimeout(() => setText("said", ""), 6000);
 }
 
+/**
+ * Shows a toast for as long as the work takes.
+ * @template Result
+ * @param {string} text
+ * @param {Promise<Result>} work
+ */
+function toastUntil(text, work) {
+  setText("said", text);
+  clearTimeout(toastTimer);
+  return work.finally(() => setText("said", ""));
+}
+
 /** @param {string} html */
 function parsePage(html) {
   return new DOMParser().parseFromString(html, "text/html");

@@ -7,14 +7,16 @@ const TEXTS_PER_REQUEST = 25;
 const formsOfTexts = new WeakMap();
 
 /**
- * English text of the API, which `ask` translates.
+ * English text of the API, which `ask` translates. Any lines after the first quote a program, so they stay as they are.
  * @param {string} text
  * @param {HTMLFormElement} [form] The form that it is about.
  */
 function apiText(text, form) {
-  const span = make("span", { "data-translate": "" }, text);
+  const [first, ...quoted] = text.split("\n");
+  const span = make("span", { "data-translate": "" }, first);
   if (form) formsOfTexts.set(span, form);
-  return span;
+  if (!quoted.length) return span;
+  return make("span", {}, span, make("samp", { class: "code", translate: "no" }, quoted.join("\n")));
 }
 
 /**

@@ -125,7 +125,7 @@ function uploadOf(form) {
 async function callApi(form, body, url = form.dataset.url, key = newIdempotencyKey()) {
   const headers = new Headers({ "X-Judge-Relay-Form": document.body.dataset.form ?? "", "Idempotency-Key": key });
   const upload = form.dataset.uploading ? uploadOf(form) : undefined;
-  if (body.dry_run) upload?.url.searchParams.set("dry_run", "true");
+  for (const name of ["dry_run", "verify"]) if (body[name] === "true") upload?.url.searchParams.set(name, "true");
   const hasJson = !upload && Object.keys(body).length > 0;
   if (hasJson) headers.set("Content-Type", "application/json");
   const request = { method: form.dataset.method ?? "POST", headers, body: hasJson ? serialize(body) : upload?.zip };

@@ -92,7 +92,8 @@ function explainMistake(form, apiPath, rule) {
   for (const field of meant) field.ariaInvalid = "true";
   const labels = meant.map(labelOf).join(", ");
   if (meant.length > 1 && !filled.length) return [fill(words.fillInOne, labels)];
-  if (!path) return [apiText(rule, form)];
+  // If a rule has several lines, the last one says what to do.
+  if (!path) return rule.split(/\n(?=[^\n]*$)/).map((text) => apiText(text, form));
   const name =
     labels ||
     apiText(

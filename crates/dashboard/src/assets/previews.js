@@ -162,7 +162,7 @@ function previewOf(response, body) {
  * @param {ApiObject} response
  */
 function uploadPreviewOf(form, response) {
-  const labels = JSON.parse(form.dataset.labels ?? "{}");
+  const labels = uploadLabelsOf(form);
   /** @type {ApiObject[][]} */
   const [changes, files] = [response.changes, response.changed_files ?? []];
   /** @param {ApiObject} line */

@@ -36,11 +36,19 @@ pub(super) fn list(context: &PageContext, changes: &[Change], files: &[ChangedFi
     } } } }
 }
 
-/// The labels of kinds and subjects as JSON, for the script.
+/// The labels that the script needs for an upload, as JSON.
 pub(super) fn labels(context: &PageContext) -> String {
     let kinds = Kind::ALL.map(|kind| (kind.as_str(), kind_label(kind)));
     let subjects = Subject::ALL.map(|subject| (subject.as_str(), subject_label(subject)));
-    let others = [("kept_options", L::UploadKeptOptions), ("pass_fail", L::UploadIsPassFail)];
+    let others = [
+        ("kept_options", L::UploadKeptOptions),
+        ("pass_fail", L::UploadIsPassFail),
+        ("verify", L::UploadVerify),
+        ("trying", L::UploadIsTrying),
+        ("verifying", L::UploadIsVerifying),
+        ("unfinished", L::TrialUnfinished),
+        ("resume", L::ResumeTrial),
+    ];
     let words = kinds.into_iter().chain(subjects).chain(others);
     words.map(|(word, label)| (word, context.label(label))).collect::<Value>().to_string()
 }

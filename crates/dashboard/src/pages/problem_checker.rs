@@ -1,13 +1,13 @@
-//! A problem's checker and interactor: the notice while one fails, the compiler's errors, and their sources.
+//! A problem's own programs, such as its checker: the notice while one fails, their trial, and their sources.
 
 use judge_relay_api::error::ApiError;
 use judge_relay_api::listing::patience;
 use judge_relay_judging::job::result::ProblemProgram;
 use judge_relay_judging::languages::extension_of;
 use judge_relay_operations::common::phrase::{Argument, Phrase, Text};
-use judge_relay_operations::problems::report::{self, ProblemVersion};
+use judge_relay_operations::problems::report::{self, ProblemReport};
 use judge_relay_operations::problems::sources::{self, JurySource};
-use judge_relay_operations::problems::verify::{self, CompileFailure, Verification};
+use judge_relay_operations::problems::verify::{self, Verification};
 use judge_relay_operations::reports::status::NoticeCode;
 use maud::{Markup, html};
 
@@ -35,45 +35,46 @@ pub(super) async fn notice(context: &PageContext, problem_id: &str, submissions:
 /// For operators only.
 pub(super) async fn section(
     context: &PageContext,
-    shown: &ProblemVersion,
+    problem: &ProblemReport,
     is_current: bool,
 ) -> Result<Markup, ApiError> {
+    let shown = &problem.shown;
     let session = context.api.session(&context.caller);
-    let compilation = verify::newest(session, shown.id, true).await?;
+    let trial = verify::newest(session, shown.id, true).await?;
     let mut listings = Vec::new();
     for source in sources::of_jury(session, &report::find_by_id(session, shown.id).await?).await? {
         listings.push(listing(context, &source).await);
     }
-    let is_open = compilation.as_ref().is_some_and(|compilation| !compilation.finished);
-    let has_failed = compilation.as_ref().is_some_and(|compilation| !compilation.compile_failures.is_empty());
-    let may_start = is_current && !is_open && compilation.as_ref().is_none_or(|compilation| !compilation.passed);
+    let is_tried = problem.checks.tried == Some(true);
+    let is_open = trial.as_ref().is_some_and(|trial| !trial.finished);
+    let has_failed = trial.as_ref().is_some_and(|trial| !trial.compile_failures.is_empty());
     let title = match shown.judging {
         "interactor" => L::ProblemInteractor,
         "manager" => L::ProblemManager,
         "checker" => L::ProblemChecker,
-        _ => L::ProblemGrader,
+        _ if shown.has_grader => L::ProblemGrader,
+        _ => L::ProblemDriver,
     };
     Ok(html! { section.sheet.stack.failing[has_failed] #checker data-key="checker"
     data-follows data-unfinished[is_open] {
         div.lead {
-            h2 { (context.label(title)) " " (state(context, compilation.as_ref())) }
-            @if may_start {
-                (start_form(context, "compile", shown, [L::CompileButton, L::CompileConfirm, L::CompileEffect], &html! {
+            h2 { (context.label(title)) " " (state(context, trial.as_ref(), is_tried)) }
+            @if is_current && !is_open && (has_failed || !is_tried) {
+                (start_form(context, "trial", shown, [L::TrialButton, L::TrialConfirm, L::TrialEffect], &html! {
                     input type="hidden" name="checker_only" value="true" data-kind="json" data-default;
                 }))
             }
         }
-        @if let Some(compilation) = &compilation {
-            @for CompileFailure { program, message } in &compilation.compile_failures {
-                div.error-output {
-                    p.alarm { (context.named(L::DoesNotCompile, context.label(role_label(*program)))) }
-                    div.scroll.capped { pre.code translate="no" { (message) } }
-                }
-            }
-            (warnings(context, compilation))
-        }
+        @if let Some(trial) = &trial { (compile_failures(context, trial)) (warnings(context, trial)) }
         @for listing in &listings { (listing) }
     } })
+}
+
+pub(super) fn compile_failures(context: &PageContext, verification: &Verification) -> Markup {
+    html! { @for failure in &verification.compile_failures { div.error-output {
+        p.alarm { (context.named(L::DoesNotCompile, context.label(role_label(failure.program)))) }
+        div.scroll.capped { pre.code translate="no" { (failure.message) } }
+    } } }
 }
 
 const fn role_label(role: ProblemProgram) -> L {
@@ -86,12 +87,14 @@ const fn role_label(role: ProblemProgram) -> L {
     }
 }
 
-fn state(context: &PageContext, compilation: Option<&Verification>) -> Markup {
-    let (colour, label) = match compilation {
-        Some(compilation) if !compilation.finished => ("", L::IsCompiling),
-        Some(compilation) if compilation.passed => ("good", L::HasCompiled),
-        Some(compilation) if !compilation.compile_failures.is_empty() => ("bad", L::CompileError),
-        _ => ("", L::IsNotCompiled),
+/// A version can be tried without a trial of its own, because unchanged programs aren't tried again.
+fn state(context: &PageContext, trial: Option<&Verification>, is_tried: bool) -> Markup {
+    let (colour, label) = match trial {
+        Some(trial) if !trial.finished => ("", L::TrialIsRunning),
+        Some(trial) if !trial.compile_failures.is_empty() => ("bad", L::CompileError),
+        _ if is_tried => ("good", L::TrialPassed),
+        Some(_) => ("warn", L::TrialNotPassed),
+        None => ("", L::NotTried),
     };
     html! { span.badge.(colour) role="status" { (context.label(label)) } }
 }

@@ -83,6 +83,11 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, current: O
                     (fields.switch("keep_bytes", L::UploadKeepBytes))
                     (fields.switch("ignore_interactor_file", L::UploadIgnoreInteractorFile))
                 }
+                label.check {
+                    input type="checkbox" name="skip_trial" value="true" data-flag="--skip-trial" data-unfolds
+                        data-ask=(context.label(L::UploadUntriedEffect));
+                    span { (context.label(L::UploadSkipTrial)) }
+                }
             }
             div { button { (context.label(L::UploadButton)) } }
         }

@@ -7,7 +7,7 @@ use judge_relay_operations::problems::report::{ProblemReport, ProblemVersion};
 use judge_relay_operations::problems::verify::{self, Trial, Verification};
 use maud::{Markup, html};
 
-use super::{problem_form, scores};
+use super::{problem_checker, problem_form, scores};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::parts::{Button, number, time, verbatim, verdict};
@@ -106,6 +106,7 @@ fn results(context: &PageContext, verification: &Verification, case_names: &[Str
                 @if is_current && verification.finished { (store_form(context, verification, time_ms)) }
             }
         }
+        (problem_checker::compile_failures(context, verification))
         (warnings(context, verification))
         (table(context, verification, case_names))
     }

@@ -44,6 +44,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
                 }
                 p.facts {
                     @if let Some(name) = &shown.name { (verbatim(name)) }
+                    (checks(context, &report))
                     a href=(submissions(context, &shown.problem_id, &[])) { (context.label(L::Submissions)) }
                     @if context.may_operate() { (problem_form::download(context, shown)) }
                 }
@@ -59,7 +60,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
             @if shown.time_limit_guessed { p { (context.label(L::ProblemGuessHelp)) } }
         }
         @if context.may_operate() {
-            @if shown.has_jury_program() { (problem_checker::section(context, shown, is_current).await?) }
+            @if report.checks.tried.is_some() { (problem_checker::section(context, &report, is_current).await?) }
             (problem_verification::section(context, &report, is_current).await?)
         }
         (problem_activity::section(context, &report).await)
@@ -89,6 +90,23 @@ fn actions(context: &PageContext, shown: &ProblemVersion, is_current: bool) -> M
             (opener(context, "try", L::RunProgram, "plain"))
         } @else { (problem_form::restore(context, shown)) }
         (opener(context, "upload", L::UploadNextVersion, "plain"))
+    } }
+}
+
+/// Whether the version was tried and verified. Unlike the sections with the details, this is for viewers too.
+fn checks(context: &PageContext, report: &ProblemReport) -> Markup {
+    let tried = match report.checks.tried {
+        Some(true) => Some(("good", L::TrialPassed)),
+        Some(false) => Some(("warn", L::TrialNotPassed)),
+        None => None,
+    };
+    let verified = match report.checks.verified {
+        Some(true) => Some(("good", L::VerificationPassed)),
+        Some(false) => Some(("bad", L::VerificationNotPassed)),
+        None => (report.shown.solution_count > 0).then_some(("", L::NoVerification)),
+    };
+    html! { span #checks data-follows {
+        @for (colour, label) in tried.into_iter().chain(verified) { span.badge.(colour) { (context.label(label)) } " " }
     } }
 }
 

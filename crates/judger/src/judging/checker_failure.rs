@@ -32,6 +32,13 @@ pub struct BrokenDriver {
 }
 
 impl BrokenDriver {
+    pub fn of_syntax(path: &str, language: &str, compiler_message: String) -> BrokenDriver {
+        let message = format!(
+            "the problem's file {path} has a syntax error in {language}; correct it, and upload the problem again"
+        );
+        BrokenDriver { message, compiler_message }
+    }
+
     pub fn for_operators(&self) -> CheckerFailure {
         CheckerFailure::of_source(ProblemProgram::Driver, self.message.clone(), self.compiler_message.clone())
     }

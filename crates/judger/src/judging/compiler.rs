@@ -162,7 +162,7 @@ impl<'p> Executable<'p> {
 }
 
 /// A recipe depends on downloaded files, which were unknown when the job arrived.
-async fn recipe_for(program: &AdmittedProgram, sources: &Sources) -> Result<Recipe, SandboxError> {
+pub(super) async fn recipe_for(program: &AdmittedProgram, sources: &Sources) -> Result<Recipe, SandboxError> {
     let source = &sources.own;
     let mut included_text = String::new();
     for (path, content) in &sources.included {
@@ -299,7 +299,7 @@ impl Runner {
         self.compile_once(program, recipe, sources, None, time).await
     }
 
-    async fn compile_once(
+    pub(super) async fn compile_once(
         &self,
         program: &AdmittedProgram,
         recipe: &Recipe,

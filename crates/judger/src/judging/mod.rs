@@ -14,6 +14,7 @@ mod compile_time;
 mod compiler;
 mod compiler_message;
 mod confirmation;
+mod driver_syntax;
 mod explained_cases;
 mod explanation;
 mod grader;

@@ -186,6 +186,7 @@ impl Task {
         let is_out_of_memory = matches!(compilation.result, Err(End::MemoryLimit));
         let run = Run { is_out_of_memory, ..self.with_evidence(compilation.symptom).await? };
         if matches!(compilation.result, Err(End::Exited(_))) && decide(&run, &self.repeated) == Decision::Count {
+            self.runner.check_driver_syntax(program, &sources, &compilation, self.conditions.extra_time).await?;
             self.runner.check_libraries(program, &sources).await?;
         }
         Ok(Output::Compiled { role, compilation, run })

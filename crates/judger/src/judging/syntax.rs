@@ -57,11 +57,7 @@ impl Executable<'_> {
             let is_drivers = is_module && names_module(&self.compiled.driver_text, path);
             let was_loaded = self.driver() == Some(path) || (is_drivers && error_output.contains(&format!("/{path}")));
             if was_loaded && let Some(found) = self.check_syntax(runner, path, file, run).await? {
-                let message = format!(
-                    "the problem's file {path} has a syntax error in {}; correct it, and upload the problem again",
-                    recipe.language.name
-                );
-                let broken = BrokenDriver { message, compiler_message: found.message };
+                let broken = BrokenDriver::of_syntax(path, &recipe.language.name, found.message);
                 return Err(StepError::Job(broken.into()));
             }
         }

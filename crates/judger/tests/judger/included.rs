@@ -27,6 +27,7 @@ fn check(sandbox: Sandbox) {
             &a_function_in_c,
             &a_driver_in_a_header,
             &a_broken_driver,
+            &a_syntax_error_beside_a_submission_in_c,
             &a_leftover_main,
             &stale_encodings,
             &warnings_quote_no_driver,
@@ -116,6 +117,18 @@ fn a_broken_driver(rig: &Rig) {
     }
     rig.expect(&job("import solution"), "RuntimeError RuntimeError");
     rig.expect(&with(job("import solution"), SOURCE, "import tools"), "RuntimeError RuntimeError");
+}
+
+fn a_syntax_error_beside_a_submission_in_c(rig: &Rig) {
+    let triple = "int triple(int n) { return 3 * n; }";
+    let broken = exercise("c", "solution.c", triple, &[("driver.c", "int main(void) { int marzipan = 0 }")]);
+    let result = rig.expect(&broken, "SystemRuntimeError SystemRuntimeError").to_string();
+    assert!(result.contains("driver.c has a syntax error") && !result.contains("marzipan"), "{result}");
+    // Each of these mistakes is reported in the driver.
+    for source in ["int triple(int n) { return 3 * n;", "#define two two 2", "int tripel(int n) { return 3 * n; }"] {
+        let [_, pasting] = exercises_in_c(source);
+        rig.expect(&pasting, "CompileError CompileError");
+    }
 }
 
 /// The same exercise twice: its driver declares the function, or includes the submission.

@@ -32,6 +32,8 @@ pub enum OperationError {
     OutlivesCaller(DateTime<Utc>),
     /// The tenant or the user has as many unfinished runs as are allowed.
     TooManyRuns,
+    /// An upload's trial hasn't finished in time, and repeating the upload resumes it. The text says so.
+    TrialUnfinished(String),
     Store(StoreError),
 }
 

@@ -81,7 +81,8 @@ impl LanguageNames {
         Ok(if reported.is_empty() { LanguageNames(BUILT_IN_LANGUAGES.iter().map(known).collect()) } else { reported })
     }
 
-    fn of(SystemStatus { mut languages, sandboxes, .. }: SystemStatus) -> LanguageNames {
+    /// Those of this report.
+    pub(crate) fn of(SystemStatus { mut languages, sandboxes, .. }: SystemStatus) -> LanguageNames {
         let sandboxes = sandboxes.unwrap_or_default();
         languages.retain(|language| !is_not_installed(language, &sandboxes));
         LanguageNames(languages)

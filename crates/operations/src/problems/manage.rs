@@ -104,6 +104,7 @@ pub(super) async fn replace(session: Session<'_>, current: &Version, next: &Vers
         definition: &next.definition,
         details: &next.details,
         based_on: Some(current.id),
+        tried_as: Some(next.id),
         by: session.by,
     };
     let (version, changed) = upload::add_version(session, new).await?;

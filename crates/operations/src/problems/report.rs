@@ -16,6 +16,7 @@ use uuid::Uuid;
 
 use super::difference;
 use super::previous_options::{self, OptionMap};
+use super::verify::{self, programs};
 use crate::common::fields::id_problem;
 use crate::{OperationError, Outcome, Session};
 
@@ -169,11 +170,6 @@ impl From<&Version> for ProblemVersion {
 }
 
 impl ProblemVersion {
-    /// Whether it has a checker, an interactor, a manager or a grader.
-    pub fn has_jury_program(&self) -> bool {
-        self.judging != "comparison" || self.has_grader
-    }
-
     /// The time factors as an upload takes them: `java=2,python=3.5`.
     pub fn time_factors_text(&self) -> String {
         let factors: Vec<String> =
@@ -182,11 +178,41 @@ impl ProblemVersion {
     }
 }
 
+/// The checks that a version has passed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
+#[schema(as = ProblemChecks)]
+pub struct Checks {
+    /// Whether the judger has tried the problem's own programs, such as its checker, and found no fault. Null if the
+    /// problem doesn't have any.
+    pub tried: Option<bool>,
+    /// Whether the version passed the latest verification of its solutions. Null if there's none, or if it's still
+    /// running.
+    pub verified: Option<bool>,
+}
+
+impl Checks {
+    pub(super) async fn read(session: Session<'_>, version: &Version) -> Outcome<Checks> {
+        let mut checks = Checks::default();
+        if programs::has_programs(&version.definition) {
+            checks.tried = Some(session.store(problems::is_tried(session.pool, version.id)).await?);
+        }
+        match verify::newest(session, version.id, false).await {
+            Ok(newest) => checks.verified = newest.filter(|one| one.finished).map(|one| one.passed),
+            // A new verification has just replaced it, or a later release stored it.
+            Err(OperationError::NotFound(_) | OperationError::NotNow(_)) => {}
+            Err(other) => return Err(other),
+        }
+        Ok(checks)
+    }
+}
+
 /// A version with its cases, along with the state of its problem.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ProblemReport {
     #[serde(flatten)]
     pub shown: ProblemVersion,
+    #[serde(flatten)]
+    pub checks: Checks,
     /// The names of the version's cases, in order.
     pub cases: Vec<String>,
     /// The options that the version was uploaded with, keyed by name.
@@ -281,6 +307,7 @@ async fn report(session: Session<'_>, version: Version) -> Outcome<ProblemReport
         previous_version: previous.map(|previous| previous.number),
         changes,
         shown: ProblemVersion::from(&version),
+        checks: Checks::read(session, &version).await?,
         versions: versions.iter().map(ProblemVersion::from).collect(),
         outdated_verdicts: outdated.unwrap_or(Count { count: 0, is_exact: has_only_first_version }),
         cases: version.definition.cases,

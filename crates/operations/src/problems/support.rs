@@ -97,3 +97,17 @@ pub async fn unknown_languages(session: Session<'_>, definition: &Definition) ->
     let taken = definition.languages.iter().filter(|name| *name != "pypy" || !definition.takes("python"));
     Ok(definition.time_percent.keys().filter_map(warning).chain(taken.filter_map(unoffered)).collect())
 }
+
+/// Whether the judge has a worker, according to a recent report.
+pub(super) async fn is_judge_running(session: Session<'_>) -> Outcome<bool> {
+    let now = session.store(controller::read(session.pool)).await?.now;
+    let report = session.store(controller::report(session.pool)).await?;
+    Ok(report.is_some_and(|report| report.is_fresh(now) && report.has_judger()))
+}
+
+/// A warning if a problem's own programs can't be tried now.
+pub(super) async fn obstacle_to_trial(session: Session<'_>) -> Outcome<Option<String>> {
+    let can_try = is_judge_running(session).await? && Support::read(session).await?.is_judger();
+    let warning = "the problem's own programs were not tried: that needs a running `judge-relay judger`";
+    Ok((!can_try).then(|| warning.to_owned()))
+}

@@ -1,4 +1,4 @@
-//! Uploads a problem: reads its files, stores them in chunks, and makes them the next version.
+//! Uploads a problem: reads its files, stores them in chunks, tries its programs, and makes it the next version.
 //!
 //! Nothing can use the files before the last step. Retention deletes those of an upload that did not get there.
 
@@ -25,8 +25,9 @@ use uuid::Uuid;
 
 use super::cases::TestData;
 use super::changed_lines::{self, ChangedFile};
-use super::report::{self, ProblemVersion};
+use super::report::{self, Checks, ProblemVersion};
 use super::support::{self, Support};
+use super::verify::{Demands, candidate, programs};
 use super::{difference, previous_options};
 use crate::common::fields::id_problem;
 use crate::common::shell;
@@ -41,6 +42,9 @@ const CHUNK_TRIES: u32 = 4;
 const CHUNK_PAUSE: Duration = Duration::from_millis(500);
 /// The most contests and courses for which an upload names the command that updates their points.
 const KEPT_SCALES_MAX: i64 = 5;
+const NO_JUDGE: &str = "the option verify needs a running judge; start one, or upload without that option";
+const STOPPED: &str =
+    "this replica is shutting down, so the problem is unchanged; repeat the upload to resume its trial";
 
 /// An upload that has passed the checks which need no files.
 #[derive(Clone, Debug)]
@@ -49,6 +53,7 @@ pub struct Upload {
     options: UploadOptions,
     keeps_options: bool,
     is_dry_run: bool,
+    demands: Demands,
 }
 
 /// The result of an upload.
@@ -56,6 +61,8 @@ pub struct Upload {
 pub struct UploadedProblem {
     #[serde(flatten)]
     pub current: ProblemVersion,
+    #[serde(flatten)]
+    pub checks: Checks,
     /// False if the current version already has this content.
     pub changed: bool,
     /// True for a dry run, which doesn't store anything. If a new version would be added, its ID is the nil UUID.
@@ -91,8 +98,13 @@ impl UploadedProblem {
         }
         let counted = session.store(count_outdated(session.pool, session.tenant, &version.problem_id)).await;
         let changes = if changed { changes } else { Vec::new() };
+        let checks = Checks::read(session, version).await.unwrap_or_else(|error| {
+            log::warn!("an upload can't read the checks that its version has passed: {error:?}");
+            Checks { tried: programs::has_programs(&version.definition).then_some(false), verified: None }
+        });
         UploadedProblem {
             current: version.into(),
+            checks,
             changed,
             dry_run: false,
             changes,
@@ -114,7 +126,8 @@ impl Upload {
             return Err(vec![InvalidField::new("tenant", rule)].into());
         }
         judge_relay_package::check_values(&options).map_err(unreadable)?;
-        Ok(Upload { problem_id: problem_id.to_owned(), options, keeps_options: true, is_dry_run: false })
+        let problem_id = problem_id.to_owned();
+        Ok(Upload { problem_id, options, keeps_options: true, is_dry_run: false, demands: Demands::default() })
     }
 
     /// By default, the current version's options apply unless the upload gives others.
@@ -122,7 +135,12 @@ impl Upload {
         Upload { keeps_options, ..self }
     }
 
-    /// A dry run makes the same checks and gives the same answer, but stores nothing.
+    /// By default, changed programs are tried, and no solution is judged.
+    pub fn demand(self, demands: Demands) -> Upload {
+        Upload { demands, ..self }
+    }
+
+    /// A dry run reads the files and gives the same answer, but stores and tries nothing.
     pub fn dry_run(self, is_dry_run: bool) -> Upload {
         Upload { is_dry_run, ..self }
     }
@@ -130,24 +148,26 @@ impl Upload {
     /// Reads and stores the files, whose zip may have `bytes_max`.
     ///
     /// The thread that reads them cannot be stopped. It keeps `slot` until it ends, even if the caller has left.
+    /// The wait for a trial doesn't keep it, and ends early with `stop`.
     pub async fn finish(
         self,
         session: Session<'_>,
         input: Input,
         bytes_max: u64,
         slot: impl Send + 'static,
+        stop: impl Future<Output = ()>,
     ) -> Outcome<UploadedProblem> {
-        let Upload { problem_id, options, keeps_options, is_dry_run } = self;
+        let Upload { problem_id, options, keeps_options, is_dry_run, demands } = self;
         let bounds = Bounds { packed_bytes: bytes_max, unpacked_bytes: bytes_max.saturating_mul(UNPACKED_FACTOR) };
         let support = Support::read(session).await?;
         let previous = report::current(session, &problem_id).await?;
         let current = previous.clone().map(|version| (version.definition, version.details));
         let kept = previous.as_ref().filter(|_| keeps_options).map(|version| previous_options::kept(version, &options));
         let destination = Destination { is_heng: support.is_heng(), current, kept: kept.transpose()? };
-        let (package, _slot) =
+        let (package, slot) =
             on_thread(move || Ok((judge_relay_package::read(input, &options, &bounds, &destination), slot))).await?;
         let package = Arc::new(package.map_err(unreadable)?);
-        let definition = &package.definition;
+        let definition = &package.definition.clone();
         let kept_options = package.kept.given().iter().map(|(name, value)| option_text(name, value)).collect();
         let mut warnings: Vec<String> =
             package.warnings.iter().map(|warning| with_full_command(warning, &problem_id, session.tenant)).collect();
@@ -166,18 +186,25 @@ impl Upload {
             }
             warnings.extend(warning_of_lost_checker(previous, &changes));
         }
+        let same_programs = previous.as_ref().filter(|old| programs::have_same_programs(&old.definition, definition));
         let new = NewVersion {
             tenant: session.tenant,
             problem_id: &problem_id,
             definition,
-            details: &package.details,
+            details: &package.details.clone(),
             based_on: None,
+            tried_as: same_programs.map(|version| version.id),
             by: session.by,
         };
         if is_dry_run {
-            let (version, changed) = preview_version(session, new, previous).await?;
+            let (version, changed) = preview_version(session, new, previous.clone()).await?;
+            let mut checks = Checks::read(session, &version).await?;
+            if let Some(same_programs) = same_programs {
+                checks.tried = Checks::read(session, same_programs).await?.tried;
+            }
             return Ok(UploadedProblem {
                 current: ProblemVersion::from(&version),
+                checks,
                 changed,
                 dry_run: true,
                 changes,
@@ -192,7 +219,8 @@ impl Upload {
                 warnings.push(format!("the stored file {} was damaged, and is repaired now", file.hash));
             }
         }
-        let (version, changed) = add_version(session, new).await?;
+        drop((package, slot));
+        let (version, changed) = add_after_trial(session, new, previous, demands, stop, &mut warnings).await?;
         Ok(UploadedProblem { kept_options, ..UploadedProblem::of(session, &version, changed, changes, warnings).await })
     }
 }
@@ -228,15 +256,58 @@ fn with_full_command(warning: &str, problem_id: &str, tenant: &str) -> String {
     }
 }
 
+/// Like [`add_version`], but first the version must meet the demands, as far as it isn't known to.
+async fn add_after_trial(
+    session: Session<'_>,
+    new: NewVersion<'_>,
+    previous: Option<Version>,
+    demands: Demands,
+    stop: impl Future<Output = ()>,
+    warnings: &mut Vec<String>,
+) -> Outcome<(Version, bool)> {
+    let (next, _) = preview_version(session, new, previous).await?;
+    if demands.verify_within.is_some() {
+        let checks = Checks::read(session, &next).await?;
+        let is_tried = checks.tried != Some(false) || demands.skips_trial;
+        if is_tried && checks.verified == Some(true) && candidate::was_verified_as_it_is(session, &next).await? {
+            return add_version(session, new).await;
+        }
+        if !support::is_judge_running(session).await? {
+            return Err(OperationError::NotNow(NO_JUDGE.to_owned()));
+        }
+    } else if demands.skips_trial || new.tried_as.is_some() || !programs::has_programs(new.definition) {
+        return add_version(session, new).await;
+    } else if let Some(warning) = support::obstacle_to_trial(session).await? {
+        warnings.push(warning);
+        return add_version(session, new).await;
+    }
+    let id = candidate::enter(session, next, demands).await?;
+    // From here on, another upload would withdraw the candidate.
+    let is_first = report::current(session, new.problem_id).await?.is_none();
+    let verification = tokio::select! {
+        () = stop => return Err(OperationError::TrialUnfinished(STOPPED.to_owned())),
+        ended = candidate::wait(session, id, demands) => ended?,
+    };
+    let (addition, findings) = candidate::conclude(session, verification, new, is_first).await?;
+    warnings.extend(findings);
+    added(addition)
+}
+
 /// Makes this the current version. Also returns whether that changed anything.
 pub async fn add_version(session: Session<'_>, new: NewVersion<'_>) -> Outcome<(Version, bool)> {
-    match session.store(upload::add_version(session.pool, new)).await? {
+    added(session.store(upload::add_version(session.pool, new)).await?)
+}
+
+fn added(addition: Addition) -> Outcome<(Version, bool)> {
+    match addition {
         Addition::Added(version) => Ok((version, true)),
         Addition::Unchanged(version) => Ok((version, false)),
-        Addition::Overtaken => {
-            Err(OperationError::NotNow("the problem was changed in the meantime; look at it and try again".to_owned()))
-        }
+        Addition::Overtaken => Err(overtaken()),
     }
+}
+
+pub(super) fn overtaken() -> OperationError {
+    OperationError::NotNow("the problem was changed in the meantime; look at it and try again".to_owned())
 }
 
 /// What [`add_version`] would return.

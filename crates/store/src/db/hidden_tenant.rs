@@ -14,7 +14,7 @@ pub enum HiddenTenant {
     Runs,
     /// The versions of deleted problems.
     DeletedProblems,
-    /// Versions of a problem with other rules, which exist only to verify it.
+    /// Versions of a problem that exist only to be verified: those with other rules, and candidates.
     Variants,
 }
 
@@ -59,6 +59,11 @@ pub(crate) fn owner_unless_run(column: &'static str) -> Sql<'static> {
 /// The tenant that owns a submission, shadow or run, given the tenant under which that is stored.
 pub fn owner_of_submission(tenant: &str) -> &str {
     tenant.trim_start_matches(HiddenTenant::Shadows.prefix())
+}
+
+/// The tenant that owns a version or variant, given the tenant under which that is stored.
+pub fn owner_of_variant(tenant: &str) -> &str {
+    tenant.strip_prefix(HiddenTenant::Variants.prefix()).unwrap_or(tenant)
 }
 
 // The messages for users who name a hidden tenant.

@@ -2,7 +2,7 @@
 -- what that program has written.
 
 select
-    submission_id,
+    submission_id as trial,
     case
         when failed ->> 'kind' = 'SystemCompileError' then concat(
             'the checker or interactor does not compile: ',
@@ -14,7 +14,8 @@ select
             nullif(report #>> '{{checker_failure,case,checker_output,text}}', ''),
             nullif(report #>> '{{checker_failure,error_output,text}}', '')
         )
-    end
+    end as message,
+    report -> 'checker_failure' as details
 from results
 cross join lateral jsonb_path_query_first(
     report, '$.result.cases[*] ? (@.kind starts with "System" && @.kind != "SystemError")'

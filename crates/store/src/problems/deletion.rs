@@ -36,6 +36,7 @@ pub async fn delete(pool: &Pool, tenant: &str, problem_id: &str, by: &str) -> St
             }
             let refusal = open_work(connection, tenant, problem_id).await?;
             if refusal.is_none() {
+                super::candidates::withdraw(connection, tenant, problem_id, by).await?;
                 let hide = sql_file!(
                     "delete.sql",
                     tenant,

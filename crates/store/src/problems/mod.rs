@@ -2,6 +2,7 @@
 //! the [`trials`] of [`verifications`].
 //!
 //! An [`upload`] stores its files first, one chunk per statement, and then adds the version in a short transaction.
+//! If its programs have to be tried first, it waits among the [`candidates`].
 //! Retention deletes replaced versions that no request names, and then the files that no version names.
 //!
 //! Tables: `problem_versions`, `problem_version_files`, `problem_files`, `problem_file_chunks`, `problem_scales`,
@@ -14,6 +15,7 @@
 //! * Runs and trials are stored under hidden tenants, so they are in no list, counter or event.
 //! * A trial is submitted or cancelled in the transaction that records this in its verification.
 
+pub mod candidates;
 pub mod deletion;
 pub mod downloads;
 pub mod files;
@@ -55,6 +57,12 @@ impl Version {
         let Details { options, stated, jury_files, .. } = self.details.clone();
         self.details == Details { options, stated, jury_files, ..details.clone() } && self.definition == *definition
     }
+}
+
+/// Whether the judger has tried the version's own programs, and found no fault.
+pub async fn is_tried(pool: &Pool, version: Uuid) -> StoreResult<bool> {
+    let statement = sql!("select exists (select from problem_versions where id = {version} and is_tried)", version);
+    Ok(statement.get_result(&mut pool.get().await?).await?)
 }
 
 /// The version with this id, of whichever tenant.

@@ -1,5 +1,6 @@
 -- Returns an unfinished batch that has or may yet select a submission of the problem, and the number of open or parked
--- submissions, of any kind, whose request names one of its versions.
+-- submissions, of any kind, whose request names one of its versions. A candidate's jobs don't count, because a deletion
+-- withdraws them.
 
 select
     (
@@ -29,4 +30,11 @@ select
             and v.problem_id = {problem_id}
             and s.generation = r.generation
             and s.state in ('pending', 'judging', 'parked')
+            and not exists (
+                select
+                from problem_versions candidate
+                join verifications trial on trial.version_id = candidate.id
+                where (candidate.tenant, candidate.problem_id) = ({variants_tenant}, {problem_id})
+                    and trial.plan -> 'entries' @> jsonb_build_array(jsonb_build_object('submission', s.id))
+            )
     )

@@ -6,6 +6,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_judging::problem::Definition;
 use judge_relay_judging::problem::stored::StoredRequest;
 use judge_relay_protocol::SubmissionId;
+use serde_json::Value;
 use uuid::Uuid;
 
 use super::Version;
@@ -90,17 +91,29 @@ pub(super) async fn submit(connection: &mut AsyncPgConnection, version: &Version
     if added.is_empty() { Err(StoreError::refused(format!("lane {lane} was deleted just now"))) } else { Ok(()) }
 }
 
-/// What the judge has said, for those of the trials in which the checker or interactor has failed.
-pub async fn checker_failures(pool: &Pool, trials: &[Uuid]) -> StoreResult<HashMap<Uuid, String>> {
-    let rows: Vec<(Uuid, String)> = sql_file!("checker_failures.sql", trials).load(&mut pool.get().await?).await?;
-    Ok(rows.into_iter().collect())
+row! {
+    /// How one of the problem's own programs has failed in a trial.
+    pub struct ProgramFailure {
+        pub trial: Uuid,
+        /// What the judge has said, and what the program has written.
+        pub message: String,
+        /// The judger's `CheckerFailure`. heng-controller doesn't send one.
+        pub details: Option<Value>,
+    }
 }
 
-/// Stores a version with other rules for trials, and returns its id. Its tenant is hidden, and is not that of the
+/// One failure for each of those of the trials in which a program of the problem has failed.
+pub async fn checker_failures(pool: &Pool, trials: &[Uuid]) -> StoreResult<HashMap<Uuid, ProgramFailure>> {
+    let rows: Vec<ProgramFailure> = sql_file!("checker_failures.sql", trials).load(&mut pool.get().await?).await?;
+    Ok(rows.into_iter().map(|row| (row.trial, row)).collect())
+}
+
+/// Stores a candidate, or a version with other rules for trials, and returns its id. Its tenant is hidden, and is not that of the
 /// shadows either, so no submission takes it as its problem's current version.
 pub async fn add_variant(pool: &Pool, of: &Version, definition: &Definition, by: &str) -> StoreResult<Uuid> {
     let tenant = &HiddenTenant::Variants.of(&of.tenant);
-    let new = NewVersion { tenant, problem_id: &of.problem_id, definition, details: &of.details, based_on: None, by };
+    let Version { problem_id, details, .. } = of;
+    let new = NewVersion { tenant, problem_id, definition, details, based_on: None, tried_as: None, by };
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {

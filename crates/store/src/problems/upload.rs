@@ -20,6 +20,8 @@ pub struct NewVersion<'a> {
     pub details: &'a Details,
     /// The version that this one modifies, which must still be the current one.
     pub based_on: Option<Uuid>,
+    /// A version with the same programs, whose trial also counts for this one.
+    pub tried_as: Option<Uuid>,
     /// The name for the audit log.
     pub by: &'a str,
 }
@@ -30,7 +32,7 @@ pub enum Addition {
     Added(Version),
     /// The current version has this definition.
     Unchanged(Version),
-    /// Nothing was added, because the version that it is based on is no longer current.
+    /// Nothing was added, because the problem has changed since the upload began.
     Overtaken,
 }
 
@@ -40,25 +42,49 @@ pub async fn add_version(pool: &Pool, new: NewVersion<'_>) -> StoreResult<Additi
     connection
         .transaction(async |connection| {
             lock(connection, new.tenant).await?;
-            let number = match super::numbered(connection, new.tenant, new.problem_id, None).await? {
-                current if new.based_on.is_some() && current.as_ref().map(|one| one.id) != new.based_on => {
-                    return Ok(Addition::Overtaken);
-                }
-                Some(current) if current.has_content(new.definition, new.details) => {
-                    return record_options(connection, current, new.details).await.map(Addition::Unchanged);
-                }
-                Some(current) => current.number + 1,
-                None => super::deletion::next_number(connection, new.tenant, new.problem_id).await?,
-            };
-            let version = insert(connection, new, number).await?;
-            link_files(connection, &version, new.tenant).await?;
-            let details = json!({"tenant": new.tenant, "version": number, "cases": new.definition.cases.len()});
-            let action =
-                Action { actor: new.by, action: "problem.upload", target: new.problem_id, outcome: DONE, details };
-            audit::record(connection, &action).await?;
-            Ok(Addition::Added(version))
+            let addition = add_locked(connection, new).await?;
+            // Even an upload that changes nothing says which content is wanted now.
+            if addition != Addition::Overtaken {
+                super::candidates::withdraw(connection, new.tenant, new.problem_id, new.by).await?;
+            }
+            Ok(addition)
         })
         .await
+}
+
+/// The caller holds the tenant's [`lock`].
+pub(super) async fn add_locked(connection: &mut AsyncPgConnection, new: NewVersion<'_>) -> StoreResult<Addition> {
+    let number = match super::numbered(connection, new.tenant, new.problem_id, None).await? {
+        current if new.based_on.is_some() && current.as_ref().map(|one| one.id) != new.based_on => {
+            return Ok(Addition::Overtaken);
+        }
+        Some(current) if current.has_content(new.definition, new.details) => {
+            return record_options(connection, current, new.details).await.map(Addition::Unchanged);
+        }
+        Some(current) => current.number + 1,
+        None => super::deletion::next_number(connection, new.tenant, new.problem_id).await?,
+    };
+    let version = insert(connection, new, number).await?;
+    link_files(connection, &version, new.tenant).await?;
+    if let Some(same_programs) = new.tried_as {
+        take_over_trial(connection, version.id, same_programs).await?;
+    }
+    let details = json!({"tenant": new.tenant, "version": number, "cases": new.definition.cases.len()});
+    let action = Action { actor: new.by, action: "problem.upload", target: new.problem_id, outcome: DONE, details };
+    audit::record(connection, &action).await?;
+    Ok(Addition::Added(version))
+}
+
+/// Marks a version as tried if `other` is.
+pub(super) async fn take_over_trial(connection: &mut AsyncPgConnection, id: Uuid, other: Uuid) -> StoreResult<()> {
+    let statement = sql!(
+        "update problem_versions set is_tried = true
+         where id = {id} and (select is_tried from problem_versions where id = {other})",
+        id,
+        other
+    );
+    statement.execute(connection).await?;
+    Ok(())
 }
 
 /// The next upload keeps these options, even though they didn't change anything this time.

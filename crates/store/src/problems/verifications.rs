@@ -10,7 +10,7 @@ use uuid::Uuid;
 use super::Version;
 use super::trials::{self, NewTrial, Room};
 use crate::audit::{self, Action, DONE};
-use crate::db::hidden_tenant::HiddenTenant;
+use crate::db::hidden_tenant::{HiddenTenant, owner_of_variant};
 use crate::db::sql::{row, sql, sql_file};
 use crate::operator::cancel;
 use crate::{Pool, StoreResult};
@@ -44,6 +44,10 @@ pub struct NewVerification<'a> {
 /// Adds a verification, and deletes those of its version that ended over a day ago. The newest complete one stays,
 /// because gradings rely on it until the new one has its verdicts. `None`: too many are unfinished.
 pub async fn add(pool: &Pool, new: NewVerification<'_>) -> StoreResult<Option<Uuid>> {
+    pool.get().await?.transaction(async |connection| insert(connection, new).await).await
+}
+
+pub(super) async fn insert(connection: &mut AsyncPgConnection, new: NewVerification<'_>) -> StoreResult<Option<Uuid>> {
     let NewVerification { version, is_checker_only, plan, timeout_seconds, by } = new;
     let statement = sql!(
         "with expired as (
@@ -69,19 +73,14 @@ pub async fn add(pool: &Pool, new: NewVerification<'_>) -> StoreResult<Option<Uu
         timeout_seconds,
         open_max = OPEN_MAX
     );
-    let mut connection = pool.get().await?;
-    connection
-        .transaction(async |connection| {
-            let added: Option<Uuid> = statement.get_result(connection).await.optional()?;
-            if added.is_some() {
-                let details = json!({"tenant": version.tenant, "version": version.number});
-                let action = if is_checker_only { "problem.compile" } else { "problem.verify" };
-                let action = Action { actor: by, action, target: &version.problem_id, outcome: DONE, details };
-                audit::record(connection, &action).await?;
-            }
-            Ok(added)
-        })
-        .await
+    let added: Option<Uuid> = statement.get_result(connection).await.optional()?;
+    if added.is_some() {
+        let details = json!({"tenant": version.tenant, "version": version.number});
+        let action = if is_checker_only { "problem.compile" } else { "problem.verify" };
+        let action = Action { actor: by, action, target: &version.problem_id, outcome: DONE, details };
+        audit::record(connection, &action).await?;
+    }
+    Ok(added)
 }
 
 /// The verification with this id, of whichever tenant.
@@ -151,12 +150,14 @@ pub async fn unfinished(pool: &Pool, after: Uuid, limit: i64) -> StoreResult<Vec
     Ok(statement.load(&mut pool.get().await?).await?)
 }
 
-/// The unfinished verifications of all versions of a problem.
+/// The unfinished verifications of all versions of a problem, and of its candidate.
 pub async fn unfinished_of(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<Vec<Uuid>> {
     let statement = sql!(
         "select v.id from verifications v join problem_versions p on p.id = v.version_id
-         where v.finished_at is null and (p.tenant, p.problem_id) = ({tenant}, {problem_id}) order by v.id",
+         where v.finished_at is null and p.tenant in ({tenant}, {variants_tenant}) and p.problem_id = {problem_id}
+         order by v.id",
         tenant,
+        variants_tenant = HiddenTenant::Variants.of(tenant),
         problem_id
     );
     Ok(statement.load(&mut pool.get().await?).await?)
@@ -166,6 +167,8 @@ pub async fn unfinished_of(pool: &Pool, tenant: &str, problem_id: &str) -> Store
 pub struct Step {
     pub plan: Value,
     pub is_last: bool,
+    /// All of the version's own programs have been tried, and none has a fault.
+    pub has_tried_programs: bool,
     pub submitted: Vec<NewTrial>,
     /// Trials that get no verdict. They must not be retried, or leave dead letters.
     pub cancelled: Vec<SubmissionId>,
@@ -173,7 +176,7 @@ pub struct Step {
 
 /// Does nothing if the verification has changed since `read`, or if another one has taken the room for its trials.
 pub async fn save(pool: &Pool, read: &VerificationRow, version: &Version, step: Step) -> StoreResult<()> {
-    let Step { plan, is_last, submitted, cancelled } = step;
+    let Step { plan, is_last, has_tried_programs, submitted, cancelled } = step;
     let statement = sql!(
         "update verifications
          set plan = {plan}, revision = revision + 1, finished_at = case when {is_last} then clock_timestamp() end
@@ -195,6 +198,10 @@ pub async fn save(pool: &Pool, read: &VerificationRow, version: &Version, step: 
             }
             if statement.execute(connection).await? == 0 {
                 return Ok(());
+            }
+            if has_tried_programs {
+                let mark = sql!("update problem_versions set is_tried = true where id = {id}", id = version.id);
+                mark.execute(connection).await?;
             }
             for trial in &submitted {
                 trials::submit(connection, version, trial).await?;
@@ -235,7 +242,7 @@ pub async fn stop(pool: &Pool, id: Uuid, version: &Version, by: &str) -> StoreRe
 }
 
 /// Cancels the open trials too. Returns whether the verification was unfinished, and had the revision if one is given.
-async fn end_early(
+pub(super) async fn end_early(
     connection: &mut AsyncPgConnection,
     id: Uuid,
     revision: Option<i32>,
@@ -246,6 +253,6 @@ async fn end_early(
     let ended: Option<(String, Vec<Uuid>)> = statement.get_result(connection).await.optional()?;
     let Some((tenant, open_trials)) = ended else { return Ok(false) };
     let open_trials: Vec<SubmissionId> = open_trials.into_iter().map(SubmissionId).collect();
-    cancel::withdraw(connection, &HiddenTenant::Shadows.of(&tenant), &open_trials, by).await?;
+    cancel::withdraw(connection, &HiddenTenant::Shadows.of(owner_of_variant(&tenant)), &open_trials, by).await?;
     Ok(true)
 }

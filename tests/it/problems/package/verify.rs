@@ -112,7 +112,7 @@ async fn a_strict_checker_and_a_misspelt_language_get_warnings(service: &TestApp
     for (expected, warnings) in [("open(sys.argv[3]).read()", 0), ("'yes\\n'", 1)] {
         let files = format!(
             "@1.in\n@1.out\n\"é\" \\n\n@submissions/accepted/a.py\nprint('yes')\n\
-             @c.py\nimport sys\nprint('ok' if open(sys.argv[2]).read() in ('yes\\n', {expected}) else 'no')\n"
+             @c.py\nimport sys\nprint('ok' if open(sys.argv[2]).read() in ('yes\\n', {expected}) else 'wrong')\n"
         );
         let folder = folder(&files_of(files.as_bytes()));
         let path = folder.path().to_str().unwrap();
@@ -133,9 +133,6 @@ async fn the_checker_gets_an_empty_output(service: &TestApp<Processes>) {
         ("exit(not answer <= output)", None),
         ("exit(not output <= answer)", Some("accepts an empty output for 2,")),
         ("exit(not answer)", Some("accepts an empty output for 2,")),
-        ("exit(0 if answer <= output else 3)", Some("fails on an empty output")),
-        ("assert answer <= output", Some("uncaught exception")),
-        ("exit(", Some("does not compile")),
     ] {
         let folder = folder(&files_of(format!("{cases}@c.py\n{words}\n{decision}\n").as_bytes()));
         let path = folder.path().to_str().unwrap();
@@ -149,7 +146,7 @@ async fn the_checker_gets_an_empty_output(service: &TestApp<Processes>) {
     for (decision, passes) in [("exit(not answer <= output)", true), ("assert answer <= output", false)] {
         let folder = folder(&files_of(format!("{cases}@c.py\n{words}\n{decision}\n").as_bytes()));
         let path = folder.path().to_str().unwrap();
-        problems(service, &["upload", "empty", path, "--checker=c.py", "--convention=testlib"]).await;
+        problems(service, &["upload", "empty", path, "--checker=c.py", "--convention=testlib", "--skip-trial"]).await;
         let report = problems(service, &["verify", "empty"]).await;
         assert_eq!(json!([report["solutions"][0]["agrees"], report["passed"]]), json!([true, passes]), "{report:#}");
     }
@@ -167,7 +164,8 @@ async fn a_failing_checker_is_quoted() {
     let service = start("python").await;
     let files = format!("{CASES}@submissions/accepted/a.py\n@v.py\nraise SystemExit('the jury is beaten')");
     let folder = folder(&files_of(files.as_bytes()));
-    problems(&service, &["upload", "p", folder.path().to_str().unwrap(), "--checker=v.py", "--convention=icpc"]).await;
+    let path = folder.path().to_str().unwrap();
+    problems(&service, &["upload", "p", path, "--checker=v.py", "--convention=icpc", "--skip-trial"]).await;
     let report = problems(&service, &["verify", "p"]).await;
     assert!(report["solutions"][0]["message"].as_str().unwrap().contains("the jury is beaten"), "{report:#}");
     assert!(report["warnings"].to_string().contains("check the checker"), "{report:#}");

@@ -88,6 +88,7 @@ async fn no_version_is_added_whose_file_lacks_a_chunk() {
         definition: &version.definition,
         details: &version.details,
         based_on: None,
+        tried_as: None,
         by: "the test",
     };
     assert!(add_version(&database.pool, new).await.unwrap_err().message().contains("upload again"));
@@ -142,6 +143,7 @@ async fn details_make_a_version_only_if_they_change() {
         definition: &old.definition,
         details: &old.details,
         based_on: Some(first),
+        tried_as: None,
         by: "the test",
     };
     assert_eq!(add_version(pool, new).await.unwrap(), problems::upload::Addition::Overtaken);

@@ -1,28 +1,21 @@
 //! Tries a problem's checker or interactor: it is compiled, and a checker gets the jury's answer and an empty output.
 //!
-//! To be compiled, it is judged as if it were a submission. A mistake is then a verdict and no system error, so
-//! nothing is retried, and no notice pages anybody.
-//!
-//! The answer is only tried if it's 32 KiB or smaller. Rejecting it is just a warning, because some answers only
-//! contain hints for the checker.
+//! A compiled checker shows whether it compiles when it gets an output. Any other program is judged as if it were a
+//! submission. The answer is only tried if it's 32 KiB or smaller.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use judge_relay_judging::job::result::ProblemProgram;
 use judge_relay_judging::languages::extension_of;
 use judge_relay_judging::problem::{
     Convention, Definition, Judging, JuryProgram, Limits, MEMORY_MIB, NamedFiles, Policy, TIME_MS,
 };
 use judge_relay_protocol::Verdict;
-use judge_relay_store::delivery::controller;
 use judge_relay_store::problems::Version;
-use serde::Serialize;
-use utoipa::ToSchema;
 
 use super::plan::{Entry, Plan, Stage};
-use super::trials::Ending;
+use super::programs::{self, CompileFailure};
+use super::trials::{Ending, Trial};
 use crate::problems::cases::TestData;
-use crate::problems::support::Support;
 use crate::problems::{cases, sources};
 use crate::{OperationError, Outcome, Session};
 
@@ -34,34 +27,22 @@ const BLANK_ANSWERS_MAX: usize = 20;
 const START_MS: u32 = 2_000;
 /// These languages have no compiler. The judger checks the syntax of a program that fails.
 const SCRIPT_LANGUAGES: [&str; 3] = ["javascript", "pypy", "python"];
+/// The names by which their interpreters report a syntax error. Any other message is only a hint.
+const SYNTAX_ERRORS: [&str; 3] = ["SyntaxError", "IndentationError", "TabError"];
 
-/// A checker or interactor that doesn't compile or has a syntax error.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct CompileFailure {
-    pub program: ProblemProgram,
-    /// The compiler's message, with the author's file names and line numbers.
-    pub message: String,
-}
-
-/// Whether a judger runs that could compile a checker now.
-pub async fn can_compile(session: Session<'_>) -> Outcome<bool> {
-    let now = session.store(controller::read(session.pool)).await?.now;
-    let report = session.store(controller::report(session.pool)).await?;
-    let is_running = report.is_some_and(|report| report.is_fresh(now) && report.has_judger());
-    Ok(is_running && Support::read(session).await?.is_judger())
-}
-
-pub async fn plan_compilation(session: Session<'_>, version: &Version, plan: &mut Plan) -> Outcome<()> {
-    let can_compile = can_compile(session).await?;
-    for (index, (role, jury)) in version.definition.jury_programs().enumerate() {
-        if can_compile {
+/// Plans the trials that only compile something.
+pub fn plan_compilation(version: &Version, plan: &mut Plan) {
+    let definition = &version.definition;
+    let is_compiled_anyway = definition.jury_programs().count() == 1
+        && plan.in_stage(Stage::EmptyOutput).any(|entry| !SCRIPT_LANGUAGES.contains(&entry.language.as_str()));
+    if !is_compiled_anyway {
+        for (index, (role, jury)) in definition.jury_programs().enumerate() {
             let entry = Entry::new(Stage::Compile, index, role.as_str(), &jury.program.language);
             plan.entries.push(Entry { options: jury.program.options.clone(), ..entry });
-        } else {
-            plan.warnings.push(format!("the {role} was not compiled: that needs a running `judge-relay judger`"));
         }
     }
-    if can_compile { plan_empty_output(session, version, plan).await } else { Ok(()) }
+    let drivers = programs::with_driver(definition);
+    plan.entries.extend(drivers.map(|(language, _)| Entry::new(Stage::Driver, 0, "driver", language)));
 }
 
 pub fn rules_of_compilation(stored: &Definition) -> Definition {
@@ -78,18 +59,32 @@ pub fn rules_of_compilation(stored: &Definition) -> Definition {
     }
 }
 
-/// `index` is the program's place in [`Definition::jury_programs`]. The error is a warning that it was not compiled.
-pub fn compile_failure(version: &Version, index: usize, ending: &Ending) -> Result<Option<CompileFailure>, String> {
-    let Some((program, jury)) = version.definition.jury_programs().nth(index) else { return Ok(None) };
-    let Some(verdict) = ending.trial.verdict else {
-        return Err(format!("the {program} was not compiled: {}", ending.trial.message.as_deref().unwrap_or_default()));
-    };
-    let is_script = SCRIPT_LANGUAGES.contains(&jury.program.language.as_str());
-    // With a wrong answer, the message is only a hint.
-    let has_syntax_error = is_script && verdict == Verdict::RuntimeError && ending.compile_message.is_some();
-    let has_failed = !verdict.is_eligible() || has_syntax_error;
+pub fn rules_of_drivers(stored: &Definition) -> Definition {
+    Definition { included: stored.included.clone(), defines_eval: stored.defines_eval, ..rules_of_compilation(stored) }
+}
+
+/// The program of the problem that didn't compile in this trial, if there is one.
+pub fn compile_failure(version: &Version, entry: &Entry) -> Option<CompileFailure> {
+    let ending = entry.ending.as_ref()?;
+    if let Some(program) = ending.uncompiled {
+        let message = ending.compile_message.as_deref().unwrap_or_default();
+        let index = version.definition.jury_programs().position(|(role, _)| role == program);
+        let message = index.map_or_else(|| message.to_owned(), |index| renamed(version, index, message));
+        return Some(CompileFailure { program, message });
+    }
+    let verdict = ending.trial.verdict.filter(|_| entry.stage == Stage::Compile)?;
+    let (program, jury) = version.definition.jury_programs().nth(entry.index)?;
     let message = ending.compile_message.as_deref().unwrap_or(verdict.as_str());
-    Ok(has_failed.then(|| CompileFailure { program, message: renamed(version, index, message) }))
+    let is_script = SCRIPT_LANGUAGES.contains(&jury.program.language.as_str());
+    let has_syntax_error = is_script && SYNTAX_ERRORS.iter().any(|name| message.contains(name));
+    let has_failed = !verdict.is_eligible() || has_syntax_error;
+    has_failed.then(|| CompileFailure { program, message: renamed(version, entry.index, message) })
+}
+
+/// Why a trial that only compiles something has found nothing out.
+pub fn warning_of_compilation(entry: &Entry, ending: &Ending) -> Option<String> {
+    let why = ending.trial.message.as_deref().unwrap_or_default();
+    ending.trial.verdict.is_none().then(|| format!("{} was not tried: {why}", entry.subject()))
 }
 
 /// A message of the version's checker or interactor with the author's name for its file, unless it has both.
@@ -107,7 +102,7 @@ fn renamed(version: &Version, index: usize, message: &str) -> String {
 }
 
 /// The checker, unless its answer may belong to a later pass than the output that a trial gives it.
-fn of_one_output(definition: &Definition) -> Option<&JuryProgram> {
+pub fn of_one_output(definition: &Definition) -> Option<&JuryProgram> {
     match &definition.judging {
         Judging::Checker(checker) if definition.passes.is_none() => Some(checker),
         _ => None,
@@ -122,7 +117,7 @@ pub async fn plan_answer(session: Session<'_>, version: &Version, plan: &mut Pla
     match printing_answer(session, version, language).await? {
         Some(_) => plan.entries.push(Entry::new(Stage::Answer, 0, name, language)),
         None => plan.warnings.push(format!(
-            "the checker was not tried, because the answer of {name} is no text of at most {ANSWER_BYTES_MAX} bytes"
+            "the checker was not tried with the answer of {name}, which is no text of at most {ANSWER_BYTES_MAX} bytes"
         )),
     }
     Ok(())
@@ -138,34 +133,42 @@ pub async fn plan_empty_output(session: Session<'_>, version: &Version, plan: &m
     let Some(checker) = of_one_output(&version.definition) else { return Ok(()) };
     let mut data = TestData::open(session, version).await?.ok_or(OperationError::NotFound("problem"))?;
     let filled = (0..).zip(data.zip.summaries()).filter(|(_, [_, answer])| answer.bytes > 0);
+    let mut found = None;
     for (index, _) in filled.take(BLANK_ANSWERS_MAX + 1) {
-        let case = cases::read_in(session, version, &mut data, index + 1).await?;
-        if !case.answer.text.trim().is_empty() {
-            let entry = Entry::new(Stage::EmptyOutput, index, &case.name, &checker.program.language);
-            plan.entries.extend(printing(&entry.language, "").map(|_| entry));
+        if !cases::read_in(session, version, &mut data, index + 1).await?.answer.text.trim().is_empty() {
+            found = Some(index);
             break;
         }
     }
+    plan.has_blank_answers = found.is_none();
+    let index = found.unwrap_or(0);
+    let name = version.definition.cases.get(index).map_or("", String::as_str);
+    let entry = Entry::new(Stage::EmptyOutput, index, name, &checker.program.language);
+    plan.entries.extend(printing(&entry.language, "").map(|_| entry));
     Ok(())
 }
 
-/// Whether the checker can be given an output. One that does not compile would only fail again.
-pub fn has_compiled(version: &Version, plan: &Plan) -> bool {
-    let is_good = |entry: &Entry| {
-        entry.ending.as_ref().is_some_and(|ending| matches!(compile_failure(version, entry.index, ending), Ok(None)))
-    };
-    plan.in_stage(Stage::Compile).all(is_good)
-}
-
-/// A checker that fails on an empty output would leave wrong programs without a verdict.
-pub fn fails_on_empty_output(plan: &Plan) -> bool {
-    let mut endings = plan.in_stage(Stage::EmptyOutput).filter_map(|entry| entry.ending.as_ref());
-    endings.any(|ending| ending.has_checker_failed && ending.trial.verdict.is_none())
+/// How the checker has failed in this trial, if that would leave submissions without a verdict.
+pub fn fault(entry: &Entry) -> Option<String> {
+    let ending = entry.ending.as_ref().filter(|ending| ending.has_checker_failed && ending.trial.verdict.is_none())?;
+    let message = ending.trial.message.as_deref().unwrap_or("it left no message").trim();
+    match entry.stage {
+        Stage::Answer if ending.lacks_ruling => {
+            Some(format!("the checker gives no ruling on the answer of {}: {message}", entry.path))
+        }
+        Stage::EmptyOutput if ending.lacks_ruling => {
+            Some(format!("the checker gives no ruling on an empty output: {message}"))
+        }
+        Stage::EmptyOutput => Some(format!(
+            "the checker fails on an empty output, so a program that prints nothing gets no verdict. Make it reject \
+             output that it can't parse, for example by catching the exception: {message}"
+        )),
+        Stage::Compile | Stage::Driver | Stage::Measure | Stage::Solutions | Stage::Answer => None,
+    }
 }
 
 /// Accepting an empty output is only worth a warning, because that output may be right.
-pub fn warning_of_empty_output(definition: &Definition, ending: &Ending) -> Option<String> {
-    let Ending { trial, has_checker_failed, .. } = ending;
+pub fn warning_of_empty_output(definition: &Definition, plan: &Plan, trial: &Trial) -> Option<String> {
     let case = &trial.path;
     let convention = definition.judging.convention();
     let arguments = match convention {
@@ -175,15 +178,12 @@ pub fn warning_of_empty_output(definition: &Definition, ending: &Ending) -> Opti
     };
     let message = trial.message.as_deref().unwrap_or("it left no message").trim();
     match trial.verdict {
+        Some(Verdict::Accepted) if plan.has_blank_answers => None,
         Some(Verdict::Accepted) => Some(format!(
             "the checker accepts an empty output for {case}, whose answer is not empty; unless that is right, check \
              the order of its arguments: with the convention {convention}, it gets {arguments}"
         )),
         Some(Verdict::WrongAnswer | Verdict::PresentationError) => None,
-        _ if *has_checker_failed => Some(format!(
-            "the checker fails on an empty output, so a program that prints nothing gets no verdict. Make it reject \
-             output that it can't parse, for example by catching the exception: {message}"
-        )),
         _ => Some(format!("the checker was not tried with an empty output: {message}")),
     }
 }

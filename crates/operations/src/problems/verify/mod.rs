@@ -1,24 +1,28 @@
 //! Judges the solutions that came with a problem, compares each verdict with the solution's label, and derives a time
-//! limit that the package leaves open. Or it only tests the checker and the interactor.
+//! limit that the package leaves open. Or it only tries the problem's own programs.
 //!
 //! [`start`] stores a plan, and [`advance`] takes its next step. VerificationRunner calls that until the end.
 
+pub(super) mod candidate;
 mod checker;
 mod deciding_case;
 mod plan;
+pub(super) mod programs;
 mod python_2;
 mod report;
 mod steps;
 mod time_limit;
 mod trials;
 
+use judge_relay_store::db::hidden_tenant::{HiddenTenant, owner_of_variant};
 use judge_relay_store::problems::trials::{OpenTrial, Room};
 use judge_relay_store::problems::verifications::{self, NewVerification, OPEN_MAX, VerificationRow};
-use judge_relay_store::problems::{self, Version};
+use judge_relay_store::problems::{self, Version, deletion};
 use uuid::Uuid;
 
-pub use self::checker::{CompileFailure, can_compile};
+pub use self::candidate::Demands;
 use self::plan::{Plan, Requester};
+pub use self::programs::CompileFailure;
 pub use self::report::{Verification, WaitingSolution};
 pub use self::steps::advance;
 pub use self::trials::Trial;
@@ -35,8 +39,7 @@ command! {
     /// The options for verifying a problem.
     #[schema(as = VerificationBody)]
     pub struct StartVerification {
-        /// Only compile the checker and the interactor, and run the checker on an empty output. Don't judge any
-        /// solutions.
+        /// Only try the problem's own programs, as an upload does. Don't judge any solutions.
         pub checker_only: Option<bool>,
         /// If the time limit is a guess, derive one even if the package doesn't have a rule for doing so, as is the
         /// case with pairs.
@@ -68,13 +71,19 @@ pub async fn start(session: Session<'_>, problem_id: &str, input: Input<StartVer
 pub async fn needed_for_grading(session: Session<'_>, version: &Version) -> Outcome<Vec<WaitingSolution>> {
     let mut plan = Plan::default();
     plan.add_solutions(session, version, &StartVerification::default(), Requester::Grading).await?;
+    plan.skip_missing_languages(session).await?;
     Ok(plan.entries.iter().map(WaitingSolution::of).collect())
 }
 
-/// Returns the verification's id. A site without the usual lane verifies in the one for submissions.
-pub async fn start_for_grading(session: Session<'_>, version: &Version) -> Outcome<Uuid> {
+/// A site without the usual lane verifies in the one for submissions.
+async fn usual_lane(session: Session<'_>) -> Outcome<&'static str> {
     let has_usual_lane = lanes::names(session).await?.iter().any(|name| name == DEFAULT_LANE);
-    let lane = if has_usual_lane { DEFAULT_LANE } else { "default" };
+    Ok(if has_usual_lane { DEFAULT_LANE } else { "default" })
+}
+
+/// Returns the verification's id.
+pub async fn start_for_grading(session: Session<'_>, version: &Version) -> Outcome<Uuid> {
+    let lane = usual_lane(session).await?;
     let command = StartVerification::default();
     let plan = Plan::make(session, version, lane, &command, Requester::Grading).await?;
     add(session, version, &plan, &command).await
@@ -96,21 +105,32 @@ async fn add(session: Session<'_>, version: &Version, plan: &Plan, command: &Sta
 }
 
 pub async fn read(session: Session<'_>, id: Uuid) -> Outcome<Verification> {
+    let (mut verification, _) = read_with_room(session, id).await?;
+    verification.warnings.extend(verification.reason_for_wait.clone());
+    Ok(verification)
+}
+
+/// The room is only read while the verification needs some.
+async fn read_with_room(session: Session<'_>, id: Uuid) -> Outcome<(Verification, Option<Room>)> {
     let (row, version) = find(session, id).await?;
     let plan = Plan::of(&row)?;
     let mut verification = Verification::of(&row, &plan, &version);
-    if !row.is_finished && plan.entries.iter().all(|entry| entry.open_trial().is_none()) {
-        let room = session.store(Room::read(session.pool, &plan.lane)).await?;
-        verification.warnings.extend(reason_for_wait(&room, session.tenant, &plan.lane));
+    if row.is_finished || plan.entries.iter().any(|entry| entry.open_trial().is_some()) {
+        return Ok((verification, None));
     }
-    Ok(verification)
+    let room = session.store(Room::read(session.pool, &plan.lane)).await?;
+    verification.reason_for_wait = reason_for_wait(&room, session.tenant, &plan.lane);
+    Ok((verification, Some(room)))
 }
 
 fn reason_for_wait(room: &Room, tenant: &str, lane: &str) -> Option<String> {
     Some(match room {
         Room::Free(_) => return None,
         Room::LanePaused => format!("this verification waits until the lane {lane} is resumed"),
-        Room::TakenBy(trials) => match trials.iter().find(|trial| trial.tenant == tenant) {
+        Room::TakenBy(trials) => match trials.iter().find(|trial| owner_of_variant(&trial.tenant) == tenant) {
+            Some(OpenTrial { problem_id, tenant, .. }) if HiddenTenant::Variants.matches(tenant) => {
+                format!("this verification waits while an upload of problem {problem_id} is tried")
+            }
             Some(OpenTrial { problem_id, version, .. }) => format!(
                 "this verification waits while version {version} of problem {problem_id} is verified; stop that if \
                  you no longer need it"
@@ -153,9 +173,7 @@ pub async fn store_time_limit(session: Session<'_>, id: Uuid) -> Outcome<Uploade
     };
     let mut next = Version { definition: time_limit::applied(&version.definition, time_ms), ..version.clone() };
     next.details.is_time_limit_guessed = false;
-    if let Some(options) = &mut next.details.options {
-        options.insert("time_limit_ms".to_owned(), time_ms.into());
-    }
+    next.details.options.get_or_insert_default().insert("time_limit_ms".to_owned(), time_ms.into());
     super::manage::replace(session, &version, &next).await
 }
 
@@ -166,8 +184,17 @@ async fn find(session: Session<'_>, id: Uuid) -> Outcome<(VerificationRow, Versi
     }
 }
 
+/// A candidate is returned with its owner's tenant and the number that it would get.
 async fn find_in_any_tenant(session: Session<'_>, id: Uuid) -> Outcome<Option<(VerificationRow, Version)>> {
     let Some(row) = session.store(verifications::read(session.pool, id)).await? else { return Ok(None) };
-    let version = async { problems::version(&mut *session.pool.get().await?, row.version_id).await };
+    let version = async {
+        let mut connection = session.pool.get().await?;
+        let mut found = problems::version(&mut connection, row.version_id).await?;
+        if let Some(candidate) = found.as_mut().filter(|version| HiddenTenant::Variants.matches(&version.tenant)) {
+            candidate.tenant = owner_of_variant(&candidate.tenant).to_owned();
+            candidate.number = deletion::next_number(&mut connection, &candidate.tenant, &candidate.problem_id).await?;
+        }
+        Ok(found)
+    };
     Ok(session.store(version).await?.map(|version| (row, version)))
 }

@@ -5,19 +5,20 @@ use std::collections::BTreeMap;
 use judge_relay_judging::job::SOURCE_BYTES_MAX;
 use judge_relay_judging::languages::BuiltInLanguage;
 use judge_relay_judging::problem::stored::{LanguageOptions, StoredRequest};
-use judge_relay_judging::problem::{Label, SkippedSolution, TimeRule};
+use judge_relay_judging::problem::{Definition, Label, SkippedSolution, Solution, TimeRule};
 use judge_relay_judging::site_languages::SiteLanguages;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::heng::request::of_problem::source_room;
 use judge_relay_store::delivery::controller;
 use judge_relay_store::problems::verifications::VerificationRow;
-use judge_relay_store::problems::{Version, languages};
+use judge_relay_store::problems::{self, Version, languages};
 use serde::{Deserialize, Serialize};
 
 use super::trials::Ending;
-use super::{StartVerification, checker, time_limit};
+use super::{StartVerification, checker, programs, time_limit};
+use crate::delivery::languages::LanguageNames;
 use crate::problems::sources;
-use crate::problems::support::Support;
+use crate::problems::support::{self, Support};
 use crate::{OperationError, Outcome, Session};
 
 const NOT_A_MODEL: &str = "a grading only runs the model solutions; verify the problem yourself to judge this one";
@@ -37,6 +38,12 @@ pub struct Plan {
     /// For each stage that has begun, the id of the version with its rules.
     #[serde(default)]
     pub judged_by: BTreeMap<Stage, uuid::Uuid>,
+    /// The uploader has asked not to try the problem's own programs. Only an upload that asks the same resumes this.
+    #[serde(default)]
+    pub skips_programs: bool,
+    /// No case was found in which an empty output is obviously wrong.
+    #[serde(default)]
+    pub has_blank_answers: bool,
 }
 
 /// The programs of a stage are judged by the same rules, once the earlier stages have ended.
@@ -45,6 +52,8 @@ pub struct Plan {
 pub enum Stage {
     /// The interactor and the checker are compiled.
     Compile,
+    /// Each driver gets a model solution or an empty submission, so that the judger checks its syntax.
+    Driver,
     /// The accepted solutions get the longest time limit, so that one can be derived.
     Measure,
     Solutions,
@@ -52,6 +61,12 @@ pub enum Stage {
     Answer,
     /// The checker gets an empty output for each case, up to the first whose answer is not empty.
     EmptyOutput,
+}
+
+impl Stage {
+    pub const fn judges_solutions(self) -> bool {
+        matches!(self, Stage::Measure | Stage::Solutions)
+    }
 }
 
 /// A program to judge.
@@ -75,6 +90,10 @@ pub enum Requester {
     Operator,
     /// A class is waiting, so it only runs the model solutions. A wrong one can use up the time limit on every case.
     Grading,
+    /// The version is a candidate. Its solutions must pass with the time limit that submissions will get.
+    Upload {
+        skips_trial: bool,
+    },
 }
 
 impl Entry {
@@ -88,6 +107,25 @@ impl Entry {
             options: LanguageOptions::new(),
             submission: None,
             ending: None,
+        }
+    }
+
+    /// The solution that it submits. With one, no missing declaration can hide a syntax error in a driver.
+    pub fn solution<'a>(&self, definition: &'a Definition) -> Option<&'a Solution> {
+        let is_model = |one: &&Solution| one.label == Label::Accepted && one.program.language == self.language;
+        match self.stage {
+            Stage::Measure | Stage::Solutions => definition.solutions.get(self.index),
+            Stage::Driver => definition.solutions.iter().find(is_model),
+            Stage::Compile | Stage::Answer | Stage::EmptyOutput => None,
+        }
+    }
+
+    /// The program of the problem that it tries, for a message.
+    pub fn subject(&self) -> String {
+        match self.stage {
+            Stage::Driver => format!("the driver for {}", self.language),
+            Stage::Answer | Stage::EmptyOutput => "the checker".to_owned(),
+            Stage::Compile | Stage::Measure | Stage::Solutions => format!("the {}", self.path),
         }
     }
 
@@ -116,17 +154,44 @@ impl Plan {
         requester: Requester,
     ) -> Outcome<Plan> {
         let site = session.store(languages::of_site(session.pool)).await?;
-        let mut plan = Plan { lane: lane.to_owned(), site, ..Plan::default() };
-        if command.checker_only == Some(true) {
-            checker::plan_compilation(session, version, &mut plan).await?;
-            return Ok(plan);
+        let skips_programs = requester == Requester::Upload { skips_trial: true };
+        let mut plan = Plan { lane: lane.to_owned(), site, skips_programs, ..Plan::default() };
+        let is_checker_only = command.checker_only == Some(true);
+        if !is_checker_only {
+            if !matches!(requester, Requester::Upload { .. }) {
+                plan.time_rule = time_limit::rule(version, command.derive_time_limit == Some(true));
+            }
+            plan.add_solutions(session, version, command, requester).await?;
         }
-        plan.time_rule = time_limit::rule(version, command.derive_time_limit == Some(true));
-        plan.add_solutions(session, version, command, requester).await?;
-        checker::plan_answer(session, version, &mut plan).await?;
-        checker::plan_empty_output(session, version, &mut plan).await?;
+        if !skips_programs && programs::has_programs(&version.definition) {
+            plan.add_programs(session, version, is_checker_only, requester).await?;
+        }
         plan.entries.sort_by_key(|entry| (entry.stage, entry.label != Label::Accepted));
+        plan.skip_missing_languages(session).await?;
         Ok(plan)
+    }
+
+    async fn add_programs(
+        &mut self,
+        session: Session<'_>,
+        version: &Version,
+        is_checker_only: bool,
+        requester: Requester,
+    ) -> Outcome<()> {
+        let obstacle = support::obstacle_to_trial(session).await?;
+        // Any judge that runs the solutions can also give the checker an output.
+        if !is_checker_only || obstacle.is_none() {
+            checker::plan_answer(session, version, self).await?;
+            checker::plan_empty_output(session, version, self).await?;
+        }
+        let is_tried = session.store(problems::is_tried(session.pool, version.id)).await?;
+        match obstacle {
+            _ if !is_checker_only && (is_tried || requester == Requester::Grading) => {}
+            None => checker::plan_compilation(version, self),
+            Some(warning) if is_checker_only || requester != Requester::Operator => self.warnings.push(warning),
+            Some(_) => {}
+        }
+        Ok(())
     }
 
     pub fn of(row: &VerificationRow) -> Outcome<Plan> {
@@ -139,6 +204,33 @@ impl Plan {
 
     pub fn in_stage(&self, stage: Stage) -> impl Iterator<Item = &Entry> {
         self.entries.iter().filter(move |entry| entry.stage == stage)
+    }
+
+    /// Drops the programs that have no verdict and can't get one, because the judger lacks their language.
+    pub async fn skip_missing_languages(&mut self, session: Session<'_>) -> Outcome<()> {
+        let report = session.store(controller::report(session.pool)).await?.unwrap_or_default();
+        let sandboxes = report.sandboxes.clone().unwrap_or_default();
+        let offered = LanguageNames::of(report);
+        // A language that's still being tested is in neither list.
+        let is_missing = |language: &String| {
+            let mut failed = sandboxes.iter().flat_map(|sandbox| &sandbox.failed_languages);
+            let works = sandboxes.iter().any(|sandbox| sandbox.languages.contains(language));
+            offered.flaw(language).is_some() || (!works && failed.any(|failure| failure.language == *language))
+        };
+        let is_hopeless = |entry: &mut Entry| {
+            let has_verdict = entry.ending.as_ref().is_some_and(|ending| ending.trial.verdict.is_some());
+            !has_verdict && entry.open_trial().is_none() && is_missing(&entry.language)
+        };
+        for entry in self.entries.extract_if(.., is_hopeless) {
+            let reason = lacks_language(&entry.language);
+            let warning = format!("{} was not tried: {reason}", entry.subject());
+            if entry.stage.judges_solutions() {
+                self.skipped.push(SkippedSolution { path: entry.path, reason });
+            } else if !self.warnings.contains(&warning) {
+                self.warnings.push(warning);
+            }
+        }
+        Ok(())
     }
 
     pub async fn add_solutions(
@@ -173,15 +265,15 @@ impl Plan {
             let path = solution.path.clone();
             let is_optional = BuiltInLanguage::named(language).is_some_and(|built_in| built_in.is_optional);
             let is_for_grading = requester == Requester::Grading;
-            // A trial in any other language would wait until the operator has installed it.
-            let must_work = is_optional || (is_for_grading && !sandboxes.is_empty());
+            // Without a judger's report, only the usual languages can be expected. A class can't wait for a repair.
+            let must_work = if sandboxes.is_empty() { is_optional } else { is_for_grading };
             if !self.site.is_taken(&version.definition, language) {
                 self.skipped.push(SkippedSolution { path, reason: format!("the problem does not take {language}") });
             } else if bytes > room {
                 let reason = format!("a request for this problem has room for only {room} bytes of source");
                 self.skipped.push(SkippedSolution { path, reason });
             } else if must_work && !works(language) {
-                self.skipped.push(SkippedSolution { path, reason: format!("no sandbox has the language {language}") });
+                self.skipped.push(SkippedSolution { path, reason: lacks_language(language) });
             } else if is_for_grading && entry.label != Label::Accepted {
                 self.skipped.push(SkippedSolution { path, reason: NOT_A_MODEL.to_owned() });
             } else {
@@ -190,4 +282,8 @@ impl Plan {
         }
         Ok(())
     }
+}
+
+fn lacks_language(language: &str) -> String {
+    format!("no sandbox has the language {language}")
 }

@@ -9,10 +9,10 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::checker::{self, CompileFailure};
 use super::plan::{Entry, Plan, Stage};
-use super::time_limit;
+use super::programs::{self, CompileFailure};
 use super::trials::Trial;
+use super::{checker, time_limit};
 
 const NO_SECOND_PASS: &str = "the verification fails, because no accepted solution reached a second pass. The \
                               validator never wrote nextpass.in, so wrong programs could pass; check whether it needs \
@@ -20,6 +20,7 @@ const NO_SECOND_PASS: &str = "the verification fails, because no accepted soluti
 
 /// The progress and result of verifying one version of a problem.
 #[derive(Debug, Serialize, ToSchema)]
+#[cfg_attr(test, derive(Default))]
 pub struct Verification {
     pub id: Uuid,
     pub problem_id: String,
@@ -33,7 +34,7 @@ pub struct Verification {
     /// The solutions that are still waiting to be judged, or that were waiting when the verification was stopped.
     pub waiting: Vec<WaitingSolution>,
     pub skipped: Vec<SkippedSolution>,
-    /// With `checker_only`, the programs that don't compile.
+    /// The problem's own programs that don't compile.
     pub compile_failures: Vec<CompileFailure>,
     /// The accepted solution that comes closest to its time limit.
     pub slowest_accepted: Option<Trial>,
@@ -41,12 +42,23 @@ pub struct Verification {
     pub derived_time_limit_ms: Option<u32>,
     pub warnings: Vec<String>,
     /// True if the verification has finished, there's at least one solution, and `agrees` is true for all of them. The
-    /// checker must not fail on an empty output, and in a multi-pass problem, an accepted solution must have reached a
-    /// second pass. With `checker_only`, it's true if all the programs compiled.
+    /// problem's own programs must not fail their trial, and in a multi-pass problem, an accepted solution must have
+    /// reached a second pass. With `checker_only`, it's true if all of those programs have passed their trial.
     pub passed: bool,
     /// Whether it tries to derive a time limit.
     #[serde(skip)]
     pub derives_time_limit: bool,
+    #[serde(skip)]
+    pub(super) is_time_limit_guessed: bool,
+    /// Why the problem's own programs would leave submissions without a verdict.
+    #[serde(skip)]
+    pub(super) faults: Vec<String>,
+    /// Why some of its programs had no chance to be judged.
+    #[serde(skip)]
+    pub(super) failure: Option<String>,
+    /// Why none of its programs is being judged.
+    #[serde(skip)]
+    pub(super) reason_for_wait: Option<String>,
 }
 
 /// A solution that doesn't have a result yet.
@@ -75,12 +87,16 @@ impl Verification {
             solutions: Vec::new(),
             waiting: Vec::new(),
             skipped: plan.skipped.clone(),
-            compile_failures: Vec::new(),
+            compile_failures: programs::compile_failures(version, plan),
             slowest_accepted: None,
             derived_time_limit_ms: None,
             warnings: Vec::new(),
             passed: false,
             derives_time_limit: plan.time_rule.is_some(),
+            is_time_limit_guessed: version.details.is_time_limit_guessed,
+            faults: programs::faults(version, plan),
+            failure: row.failure.clone().or_else(|| interruption(row, plan).map(str::to_owned)),
+            reason_for_wait: None,
         };
         report.add_entries(plan, version);
         report.add_time_limit(plan, version);
@@ -91,11 +107,10 @@ impl Verification {
         let lacks_second_pass = row.is_finished && lacks_second_pass(plan);
         report.warnings.extend(lacks_second_pass.then(|| NO_SECOND_PASS.to_owned()));
         let is_right = if row.is_checker_only {
-            plan.in_stage(Stage::Compile).count() == version.definition.jury_programs().count()
-                && checker::has_compiled(version, plan)
+            programs::have_passed(version, plan)
         } else {
             let all_agree = !report.solutions.is_empty() && report.solutions.iter().all(|trial| trial.agrees);
-            all_agree && !lacks_second_pass && !checker::fails_on_empty_output(plan)
+            all_agree && !lacks_second_pass && report.faults.is_empty()
         };
         report.passed = is_right && row.is_finished && row.failure.is_none();
         report
@@ -106,15 +121,16 @@ impl Verification {
             match (entry.stage, &entry.ending) {
                 (Stage::Measure | Stage::Solutions, Some(ending)) => self.solutions.push(ending.trial.clone()),
                 (Stage::Measure | Stage::Solutions, None) => self.waiting.push(WaitingSolution::of(entry)),
-                (Stage::Compile, Some(ending)) => match checker::compile_failure(version, entry.index, ending) {
-                    Ok(failure) => self.compile_failures.extend(failure),
-                    Err(warning) => self.warnings.push(warning),
-                },
+                (_, None) => {}
+                (_, Some(ending)) if ending.uncompiled.is_some() => {}
+                (_, Some(_)) if let Some(fault) = checker::fault(entry) => self.warnings.push(fault),
+                (Stage::Compile | Stage::Driver, Some(ending)) => {
+                    self.warnings.extend(checker::warning_of_compilation(entry, ending));
+                }
                 (Stage::Answer, Some(ending)) => self.warnings.extend(checker::warning_of_answer(ending)),
                 (Stage::EmptyOutput, Some(ending)) => {
-                    self.warnings.extend(checker::warning_of_empty_output(&version.definition, ending));
+                    self.warnings.extend(checker::warning_of_empty_output(&version.definition, plan, &ending.trial));
                 }
-                (Stage::Compile | Stage::Answer | Stage::EmptyOutput, None) => {}
             }
         }
     }
@@ -145,6 +161,11 @@ impl Verification {
         }
         self.slowest_accepted = accepted.max_by_key(share).cloned();
     }
+}
+
+fn interruption(row: &VerificationRow, plan: &Plan) -> Option<&'static str> {
+    let has_cancelled = plan.entries.iter().filter_map(|entry| entry.ending.as_ref()).any(|ending| ending.is_cancelled);
+    if row.is_overdue { Some("it timed out") } else { has_cancelled.then_some("one of its jobs was canceled") }
 }
 
 fn warning_of_python_2(plan: &Plan) -> Option<String> {

@@ -16,7 +16,7 @@ use uuid::Uuid;
 use super::deciding_case::Rule;
 use super::plan::{Entry, Plan, Stage};
 use super::trials::Ending;
-use super::{checker, time_limit};
+use super::{checker, programs, time_limit};
 use crate::problems::sources;
 use crate::{OperationError, Outcome, Session};
 
@@ -50,6 +50,10 @@ async fn step(session: Session<'_>, row: &VerificationRow, version: &Version) ->
     let ended = record_endings(session, row, version, &mut plan).await?;
     let unjudged = ended.iter().filter(|ending| ending.trial.verdict.is_none());
     let mut cancelled: Vec<SubmissionId> = unjudged.map(|ending| ending.trial.submission_id).collect();
+    if !cancelled.is_empty() {
+        // The judger may still have been testing its languages when the plan was made.
+        plan.skip_missing_languages(session).await?;
+    }
     // A step that frees a slot does not take it again, so that verifications take turns.
     let submitted = if ended.is_empty() { next_trials(session, row, version, &mut plan).await? } else { Vec::new() };
     if row.is_overdue {
@@ -60,7 +64,8 @@ async fn step(session: Session<'_>, row: &VerificationRow, version: &Version) ->
     if ended.is_empty() && submitted.is_empty() && !is_last {
         return Ok(());
     }
-    let step = Step { plan: serde_json::json!(plan), is_last, submitted, cancelled };
+    let has_tried_programs = is_last && programs::have_passed(version, &plan);
+    let step = Step { plan: serde_json::json!(plan), is_last, has_tried_programs, submitted, cancelled };
     session.store(verifications::save(session.pool, row, version, step)).await
 }
 
@@ -82,7 +87,7 @@ async fn record_endings(
         let entry = &plan.entries[place];
         let Some(id) = entry.open_trial().filter(|_| ended.len() < ENDINGS_MAX) else { continue };
         let state = states.get(&id).and_then(|(_, state)| state.known());
-        let failure = failures.remove(&id).map(|message| checker::with_file_name(version, &message));
+        let failure = failures.remove(&id);
         if failure.is_some() || row.is_overdue || !matches!(state, Some(State::Pending | State::Judging)) {
             let definition = rules(version, plan, entry.stage);
             let mut ending =
@@ -107,11 +112,12 @@ async fn next_trials(
     let Some(stage) = plan.entries.iter().find(|entry| entry.ending.is_none()).map(|entry| entry.stage) else {
         return Ok(Vec::new());
     };
-    if stage == Stage::EmptyOutput && !checker::has_compiled(version, plan) {
-        plan.entries.retain(|entry| entry.stage != stage);
+    let tries_checker = matches!(stage, Stage::Answer | Stage::EmptyOutput);
+    if tries_checker && !programs::compile_failures(version, plan).is_empty() {
+        plan.entries.retain(|entry| entry.stage < stage);
         return Ok(Vec::new());
     }
-    if matches!(stage, Stage::Answer | Stage::EmptyOutput) && row.is_overdue {
+    if tries_checker && row.is_overdue {
         plan.entries.retain(|entry| entry.stage < stage);
         plan.warnings.push("the checker was not tried, because the time was up; raise the timeout".to_owned());
         return Ok(Vec::new());
@@ -136,9 +142,7 @@ async fn next_trials(
     let mut submitted = Vec::new();
     for entry in plan.entries.iter_mut().filter(|entry| is_waiting(entry)).take(count) {
         let mut request = entry.request(judged_by, source(session, version, entry).await?);
-        if matches!(stage, Stage::Measure | Stage::Solutions)
-            && let Some(files) = version.definition.solutions.get(entry.index).and_then(|one| one.files.as_ref())
-        {
+        if let Some(files) = entry.solution(&version.definition).and_then(|solution| solution.files.as_ref()) {
             request.further_files = Some(sources::further_files(session, files).await?);
         }
         let id = SubmissionId(Uuid::now_v7());
@@ -153,6 +157,7 @@ fn rules(version: &Version, plan: &Plan, stage: Stage) -> Definition {
     let stored = &version.definition;
     match stage {
         Stage::Compile => checker::rules_of_compilation(stored),
+        Stage::Driver => checker::rules_of_drivers(stored),
         Stage::Measure => time_limit::applied(stored, *TIME_MS.end()),
         Stage::Solutions => {
             let mut rules = match time_limit::derived(plan, stored) {
@@ -187,7 +192,8 @@ async fn source(session: Session<'_>, version: &Version, entry: &Entry) -> Outco
     let missing = || OperationError::NotFound("file");
     let program = match entry.stage {
         Stage::Compile => definition.jury_programs().nth(entry.index).map(|(_, jury)| &jury.program),
-        Stage::Measure | Stage::Solutions => definition.solutions.get(entry.index).map(|solution| &solution.program),
+        Stage::Driver if entry.solution(definition).is_none() => return Ok("\n".to_owned()),
+        Stage::Driver | Stage::Measure | Stage::Solutions => entry.solution(definition).map(|one| &one.program),
         Stage::Answer => return checker::printing_answer(session, version, &entry.language).await?.ok_or_else(missing),
         Stage::EmptyOutput => return checker::printing(&entry.language, "").ok_or_else(missing),
     };

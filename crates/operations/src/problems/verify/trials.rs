@@ -1,11 +1,14 @@
 //! Reads what became of a program that was judged as a shadow.
 
+use judge_relay_judging::job::result::{CheckerFailure, ProblemProgram};
 use judge_relay_judging::problem::scoring::Points;
 use judge_relay_judging::problem::{CheckerPoints, Definition, Label};
 use judge_relay_judging::site_languages::SiteLanguages;
 use judge_relay_protocol::heng::result::{CasesDecision, parse_finish};
+use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{SubmissionId, Verdict};
 use judge_relay_store::problems::Version;
+use judge_relay_store::problems::trials::ProgramFailure;
 use judge_relay_store::reports::journey;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -13,11 +16,10 @@ use utoipa::ToSchema;
 
 use super::deciding_case::Rule;
 use super::plan::{Entry, Stage};
-use super::python_2;
+use super::{checker, python_2};
 use crate::events::payloads::Details;
 use crate::problems::sources;
 use crate::reports::plain_text;
-use crate::reports::submissions::current_status::current_status;
 use crate::{OperationError, Outcome, Session};
 
 /// The result for one solution.
@@ -61,11 +63,19 @@ pub struct Ending {
     pub has_passed_all_cases: bool,
     pub has_checker_failed: bool,
     #[serde(default)]
+    pub is_cancelled: bool,
+    /// The checker has exited with 0, but neither accepted nor rejected.
+    #[serde(default)]
+    pub lacks_ruling: bool,
+    /// The program of the problem that the judger couldn't compile for this trial.
+    #[serde(default)]
+    pub uncompiled: Option<ProblemProgram>,
+    #[serde(default)]
     pub fails_as_python_2: bool,
     /// The most passes that any case took. `None` unless the judger counted them.
     #[serde(default)]
     pub most_passes: Option<u64>,
-    /// The compiler's message, or the interpreter's about a syntax error. Only kept for a checker or interactor.
+    /// The compiler's message, or the interpreter's about a syntax error. Only kept for the problem's own programs.
     pub compile_message: Option<String>,
 }
 
@@ -77,7 +87,7 @@ impl Ending {
         site: &SiteLanguages,
         entry: &Entry,
         id: SubmissionId,
-        checker_failure: Option<String>,
+        failure: Option<ProgramFailure>,
     ) -> Outcome<Ending> {
         let Session { pool, tenant, .. } = session;
         let journey = session.store(journey::journey(pool, tenant, id.0)).await?;
@@ -107,11 +117,13 @@ impl Ending {
         let failing_index = deciding.map(|(index, _)| index).or(first_failing);
         let compile_message = compile_message.filter(|text| !text.trim().is_empty());
         let explanation = explanations.into_iter().find(|one| Some(one.case) == failing_index.map(|index| index + 1));
-        let has_checker_failed = checker_failure.is_some();
+        let has_checker_failed = failure.is_some();
         let failing = failing_index.and_then(|index| definition.cases.iter().zip(cases).nth(index));
         let (failing_case, message) = match (verdict, failing) {
-            (None, _) if has_checker_failed => (None, checker_failure),
-            (None, _) => (None, Some(format!("it was held by {}", current_status(&journey).holder))),
+            (None, _) if let Some(failure) = &failure => {
+                (None, Some(checker::with_file_name(version, &failure.message)))
+            }
+            (None, _) => (None, Some(reason_for_no_verdict(journey.submission.state.known(), id))),
             (Some(verdict), _) if !verdict.is_eligible() => (None, compile_message.clone()),
             (Some(_), Some((name, case))) => {
                 let difference = explanation.as_ref().and_then(|one| one.difference.as_ref());
@@ -153,17 +165,47 @@ impl Ending {
             error_output: explanation.map(|one| one.error_output.text).filter(|text| !text.trim().is_empty()),
             submission_id: id,
         };
-        let compile_message = compile_message.filter(|_| entry.stage == Stage::Compile);
+        let failure = failure.filter(|_| verdict.is_none()).and_then(|one| CheckerFailure::read(&one.details?));
+        let lacks_ruling = failure.as_ref().is_some_and(CheckerFailure::lacks_ruling);
+        // A grader's failure never has a case.
+        let uncompiled = failure.filter(|one| one.case.is_none() && one.program != ProblemProgram::Grader);
+        let compile_message = match &uncompiled {
+            Some(CheckerFailure { program: ProblemProgram::Driver, message, error_output, .. }) => {
+                Some(format!("{message}\n{}", error_output.text))
+            }
+            Some(failure) => Some(failure.error_output.text.clone()),
+            None => compile_message.filter(|_| entry.stage == Stage::Compile),
+        };
         let most_passes = most_passes(&report);
         let fails_as_python_2 = fails_as_python_2(session, version, entry, &trial).await?;
-        Ok(Ending { trial, has_passed_all_cases, has_checker_failed, fails_as_python_2, most_passes, compile_message })
+        Ok(Ending {
+            trial,
+            has_passed_all_cases,
+            has_checker_failed,
+            is_cancelled: journey.submission.state == State::Cancelled,
+            lacks_ruling,
+            uncompiled: uncompiled.map(|failure| failure.program),
+            fails_as_python_2,
+            most_passes,
+            compile_message,
+        })
+    }
+}
+
+/// A setter can't act on the details, which are in the trial's own history.
+fn reason_for_no_verdict(state: Option<State>, id: SubmissionId) -> String {
+    match state {
+        Some(State::Parked) => format!("the judge couldn't run it; an operator can see why in submission {id}"),
+        Some(State::Cancelled) => "it was canceled".to_owned(),
+        _ => "the verification timed out before its verdict; raise the timeout, and check the service's status"
+            .to_owned(),
     }
 }
 
 /// Whether a solution that disagrees with its folder has crashed, and is written in Python 2.
 async fn fails_as_python_2(session: Session<'_>, version: &Version, entry: &Entry, trial: &Trial) -> Outcome<bool> {
     let has_crashed = !trial.agrees && matches!(trial.verdict, Some(Verdict::RuntimeError | Verdict::CompileError));
-    let is_solution = matches!(entry.stage, Stage::Measure | Stage::Solutions);
+    let is_solution = entry.stage.judges_solutions();
     match version.definition.solutions.get(entry.index).filter(|_| is_solution && has_crashed) {
         Some(solution) if solution.program.language == "python" => {
             Ok(python_2::is_used_by(&sources::text(session, &solution.program).await?))

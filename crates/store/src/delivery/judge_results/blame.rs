@@ -3,7 +3,6 @@
 use std::collections::HashMap;
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::Verdict;
 use judge_relay_protocol::controller::failures::{CheckedSubmission, FailedChecker, JudgeFailure};
 use judge_relay_protocol::controller::{Availability, ControllerModel, Time};
 use judge_relay_protocol::retry::Retry;
@@ -62,8 +61,8 @@ impl Blame {
             // An applied shadow was judged long ago.
             Applied::Verdict(verdict) if incoming.via != Via::Shadow => {
                 self.model.verdict(self.now);
-                // A trial may be judged by a variant of the failing version, which only looks like a later one.
-                if verdict == Verdict::Accepted || !row.is_trial() {
+                // A trial may be judged by a variant or a candidate, which says nothing about the current version.
+                if !row.is_trial() {
                     self.model.failures.problem_judged(tenant, &row.problem_id, checked, verdict);
                 }
             }

@@ -1,0 +1,1 @@
+alter table problem_versions drop column is_tried;
