@@ -7,11 +7,10 @@ from datetime import datetime, timedelta
 from typing import assert_never
 
 from comparisons import Comparer, Mismatch, source_of
-from installation import PAUSED_LANE, Json, ServiceError, Tenant, checked, scope_flags, scope_ids, until, zipped
+from installation import PAUSED_LANE, Json, ServiceError, Tenant, scope_flags, scope_ids, until
 from model import Model, Submission
-from scoring import Points, Score, judge, rounded
+from scoring import Points, Score, goes_live, judge, rounded
 from steps import (
-    GROUPS,
     TENANT,
     Apply,
     ChangeUser,
@@ -27,6 +26,7 @@ from steps import (
     Import,
     Include,
     Look,
+    Push,
     Rejudge,
     RejudgeBatch,
     RejudgeGrading,
@@ -39,6 +39,7 @@ from steps import (
     Upload,
 )
 from teacher import Teacher
+from uploads import Uploader
 
 BATCHES = "/v1/admin/rejudge-batches"
 
@@ -72,7 +73,10 @@ class Driver:
                 return
         match step:
             case Upload():
-                self.upload(step)
+                Uploader(self.tenant, Push(step)).send(should_pass=True)
+                self.model.upload(step)
+            case Push():
+                self.push(step)
             case Submit():
                 self.submit(step)
             case Import():
@@ -116,20 +120,17 @@ class Driver:
             return self.times[time].replace(microsecond=self.times[time].microsecond // 1000 * 1000)
         return self.began_at - timedelta(hours=1)
 
-    def upload(self, step: Upload) -> None:
-        files: dict[str, str] = {}
-        for folder, case in zip(GROUPS, step.cases, strict=False):
-            files |= {f"{folder}/1.in": f"{case}\n", f"{folder}/1.out": "right\n"}
-        if step.model_solution is not None:
-            files["submissions/accepted/model.c"] = source_of(step.model_solution)
-        points = str(step.points or "none")
-        if isinstance(step.points, tuple):
-            points = ",".join(f"{folder}/*={worth}" for folder, worth in zip(GROUPS, step.points, strict=False))
-        options: Json = {"points": points, "score_mode": step.mode, "name": step.title, "open": step.is_open}
-        options["time_limit_ms"] = step.time_limit_ms
-        with self.tenant.installation.transfers:
-            checked(self.tenant.http.put(f"/v1/admin/problems/{step.problem}", params=options, content=zipped(files)))
-        self.model.upload(step)
+    def push(self, step: Push) -> None:
+        if step.version.problem not in self.model.versions:
+            # A first upload doesn't have to wait for the end of its trial.
+            return
+        uploader = Uploader(self.tenant, step)
+        has_gone_live = step.kill != "no" and uploader.kill(may_pass=goes_live(step))
+        if step.kill != "yes":
+            uploader.send(should_pass=goes_live(step))
+            has_gone_live = goes_live(step)
+        if has_gone_live:
+            self.model.upload(step.version)
 
     def submit(self, step: Submit) -> None:
         body: Json = {"user_id": step.user, "problem_id": step.problem, "scope": step.scope.named()}

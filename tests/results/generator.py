@@ -4,6 +4,7 @@ import random
 from collections.abc import Callable
 from dataclasses import replace
 
+from scoring import goes_live
 from steps import (
     TENANT,
     Apply,
@@ -22,6 +23,7 @@ from steps import (
     Include,
     Look,
     Program,
+    Push,
     Rejudge,
     RejudgeBatch,
     RejudgeGrading,
@@ -67,6 +69,7 @@ class Generator:
             self.first_upload("q", is_scored=self.chance(0.5))
         # Each history leaves out some kinds of steps, which lets the others go deeper.
         optional: list[tuple[Callable[[], None], float]] = [
+            (self.push, 2.5),
             (self.import_rows, 1.5),
             (self.rejudge, 1),
             (self.rejudge_batch, 2),
@@ -111,7 +114,8 @@ class Generator:
         return self.random.choice([step.problem for step in self.steps if isinstance(step, Upload)])
 
     def versions(self, problem: str) -> list[Upload]:
-        return [step for step in self.steps if isinstance(step, Upload) and step.problem == problem]
+        uploads = (step.version if isinstance(step, Push) and goes_live(step) else step for step in self.steps)
+        return [step for step in uploads if isinstance(step, Upload) and step.problem == problem]
 
     def scope(self, count: int = len(SCOPES)) -> Scope:
         """One of the first `count` of SCOPES."""
@@ -171,6 +175,26 @@ class Generator:
             choices.append((replace(last, points=self.points(last.cases)), 4))
             choices.append((replace(last, mode="max_subtask" if last.mode == "max" else "max"), 2))
         self.steps += self.random.choices([upload for upload, _ in choices], [weight for _, weight in choices])
+
+    def push(self) -> None:
+        """If only the model solution or the checker changes, the candidate resembles the current version."""
+        problem = self.problem()
+        if self.chance(0.5):
+            self.upload(problem)
+            version = self.steps.pop()
+            assert isinstance(version, Upload)
+        else:
+            version = self.versions(problem)[-1]
+        solution = self.random.choice(["012", "012", "01", "0", "2", None])
+        choices = [
+            Push(version, is_broken=True, verifies=self.chance(0.2)),
+            Push(replace(version, has_checker=not version.has_checker)),
+            Push(replace(version, model_solution=solution), verifies=True),
+        ]
+        step = self.random.choices(choices, [1, 1, 2])[0]
+        if self.chance(0.35):
+            step = replace(step, kill="and repeat" if self.chance(0.6) else "yes")
+        self.steps.append(step)
 
     def submit(self) -> None:
         step = Submit(self.name(), self.user(), self.problem(), self.scope(), self.random.choice(PROGRAMS))

@@ -29,6 +29,9 @@ from steps import Scope
 LIMIT_SECONDS = 120
 # Whatever is sent to this lane waits until it's canceled.
 PAUSED_LANE = "paused"
+# An upload that's waiting for its trial is stored under a hidden tenant.
+OPEN_VERIFICATIONS = """verifications v join problem_versions p on p.id = v.version_id
+    where p.tenant in (%(tenant)s, '~verify:' || %(tenant)s) and v.finished_at is null"""
 
 Json = dict[str, Any]
 
@@ -168,6 +171,9 @@ class Tenant:
     def submission_count(self) -> int:
         return len(self.sql("select from submissions where tenant = %(tenant)s"))
 
+    def is_verifying(self) -> bool:
+        return self.exists(f"select from {OPEN_VERIFICATIONS}")
+
     def command(self, *arguments: str | Path, kill_when: Callable[[], bool] | None = None) -> tuple[int, str]:
         """Returns the exit code, which is negative if the command was killed, and the output."""
         variables = {"DATABASE_URL": self.installation.database_url(self.name), "JUDGE_RELAY_ADMIN_TENANT": self.name}
@@ -217,8 +223,7 @@ class Tenant:
         work = [
             f"submissions where tenant = %(tenant)s and state in ('pending', 'judging') and lane <> '{PAUSED_LANE}'",
             "rejudge_batches where tenant = %(tenant)s and state in ('running', 'applying')",
-            """verifications v join problem_versions p on p.id = v.version_id
-               where p.tenant = %(tenant)s and v.finished_at is null""",
+            OPEN_VERIFICATIONS,
         ]
         queues = self.installation.tables & {"grading_changes", "unfinished_user_changes"}
         work += [f"{queue} where tenant = %(tenant)s" for queue in queues]

@@ -3,14 +3,14 @@
 from dataclasses import dataclass
 from decimal import ROUND_HALF_UP, Decimal
 
-from steps import GROUPS, Mode, Program, Upload
+from steps import GROUPS, Mode, Program, Push, Upload
 
-# The cases, the limits and the points. Only these decide whether something is outdated.
-Fingerprint = tuple[str, int, int | tuple[int, ...] | None]
+# The cases, the limits, the checker and the points. Only these decide whether something is outdated.
+Fingerprint = tuple[str, int, bool, int | tuple[int, ...] | None]
 
 
 def fingerprint(version: Upload) -> Fingerprint:
-    return version.cases, version.time_limit_ms, version.points
+    return version.cases, version.time_limit_ms, version.has_checker, version.points
 
 
 def rounded(number: Decimal, places: int = 6) -> Decimal:
@@ -77,6 +77,12 @@ def judge(program: Program, version: Upload) -> Verdict:
     elif points:
         score = Score(rounded(Decimal(points.total * sum(passed)) / len(passed)), points)
     return Verdict(name, score, fingerprint(version))
+
+
+def goes_live(push: Push) -> bool:
+    solution = push.version.model_solution
+    is_verified = solution is not None and judge(solution, push.version).is_accepted
+    return not push.is_broken and (is_verified or not push.verifies)
 
 
 def with_group_shares(score: Score, points: Points) -> Score:

@@ -6,7 +6,7 @@ from dataclasses import MISSING, fields, replace
 from itertools import islice
 from typing import Any, TypeVar
 
-from steps import Files, FillGradebook, Grade, Import, Step, Worksheet
+from steps import Files, FillGradebook, Grade, Import, Push, Step, Worksheet
 
 History = list[Step]
 Part = TypeVar("Part", bound=Step | Files | Worksheet)
@@ -49,6 +49,8 @@ def simpler_steps(step: Step) -> Iterator[Step]:
     yield from with_a_default(step)
     if isinstance(step, Grade | FillGradebook) and step.worksheet:
         yield from (replace(step, worksheet=simpler) for simpler in with_a_default(step.worksheet))
+    if isinstance(step, Push):
+        yield from (replace(step, version=simpler) for simpler in with_a_default(step.version))
     if isinstance(step, Import) and len(step.rows) > 1:
         yield from (replace(step, rows=(row,)) for row in step.rows)
     if isinstance(step, Grade):

@@ -54,6 +54,20 @@ class Upload:
     title: str = "Title"
     is_open: bool = False
     model_solution: str | None = None
+    # It gives the same verdicts as the comparison.
+    has_checker: bool = False
+
+
+@dataclass(frozen=True)
+class Push:
+    """An upload of an existing problem that has to pass a trial or a verification first."""
+
+    version: Upload
+    # It has a checker that doesn't compile, in place of any other.
+    is_broken: bool = False
+    verifies: bool = False
+    # The command is killed while it waits for the judge.
+    kill: Literal["no", "yes", "and repeat"] = "no"
 
 
 @dataclass(frozen=True)
@@ -240,6 +254,7 @@ class Look:
 
 Step = (
     Upload
+    | Push
     | Submit
     | Import
     | Rejudge
