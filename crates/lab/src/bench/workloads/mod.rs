@@ -115,7 +115,8 @@ fn upload(here: &BenchEnvironment, workload: &Workload, folder: &Path) -> anyhow
     };
     if let Some((option, source)) = jury {
         fs::write(folder.join(JURY_SOURCE), source)?;
-        options.extend([option, JURY_SOURCE]);
+        // A trial would compile the program before the measurement begins.
+        options.extend([option, JURY_SOURCE, "--skip-trial"]);
     }
     here.upload(workload.id, folder, &options)
 }
