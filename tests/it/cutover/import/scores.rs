@@ -85,6 +85,7 @@ async fn only_an_update_changes_a_score() {
     assert!(run(&database, &["exclude", "0"]).status.success());
     let excluded = import(&database, &["p;WA;7;10"], &["--update"]);
     assert_eq!((&*outcome(&excluded), warnings(&excluded)), ("1 unchanged", json!({"cannot_be_updated": 1})));
+    assert_eq!(excluded["incomplete"], 0);
 }
 
 #[tokio::test]
@@ -127,5 +128,6 @@ async fn a_duplicate_with_a_different_score_is_reported() {
     let report = import_file(&database.stores.database_url, &file, &[]);
     assert_eq!(outcome(&report), "1 imported, 2 unchanged");
     assert_eq!(warnings(&report), json!({"conflicting_duplicate": 1}));
+    assert_eq!(report["incomplete"], 0, "importing the duplicate with --update would replace the first row");
     assert_eq!(database.row(COUNTED).await, "1 9");
 }

@@ -37,9 +37,13 @@ impl WarningKind {
         Warning { kind: self, example: Some(example.chars().take(128).collect()) }
     }
 
-    /// Whether the file has a score or source that the database lacks after the import.
+    /// Whether the file has a score or source that the database lacks, and that `--update` should store. It mustn't
+    /// replace the first of two duplicates, and it can't change a submission that was rejudged.
     fn loses_data(self) -> bool {
-        !matches!(self, Self::NoScore | Self::OtherMaxScore | Self::NoSource)
+        !matches!(
+            self,
+            Self::NoScore | Self::OtherMaxScore | Self::NoSource | Self::ConflictingDuplicate | Self::CannotBeUpdated
+        )
     }
 
     /// What follows the number of rows.
