@@ -5,9 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use judge_relay_judging::problem::UploadOptions;
-use judge_relay_judging::problem::difference::{self, Change, Side, Subject};
+use judge_relay_judging::problem::difference::{self, Change, Kind, Side, Subject};
+use judge_relay_judging::problem::graders::{Child, Folder};
+use judge_relay_judging::problem::{AfterInteractor, Definition, Judging, JuryProgram, UploadOptions};
 
+use crate::judging::clear_whole_words;
 use crate::kept_options::{self, option_text};
 use crate::{Destination, Error, Package, refuse, some_of};
 
@@ -24,7 +26,8 @@ pub fn pass_on(package: &mut Package, given: &UploadOptions, destination: &Desti
     };
     let changes = unchosen_changes(package, given, &UploadOptions::default(), destination);
     let mut replaced = kept.given();
-    replaced.retain(|name, _| changes.iter().any(|(_, options)| options.contains(&name.as_str())));
+    let affected = Vec::from_iter(changes.iter().filter_map(|(change, _)| options_of(change.subject)));
+    replaced.retain(|name, _| affected.iter().any(|options| options.contains(&name.as_str())));
     if !replaced.is_empty() {
         let options = Vec::from_iter(replaced.iter().map(|(name, value)| option_text(name, value))).join(", ");
         package.warnings.push(format!("the download's settings replace what these options had set: {options}"));
@@ -44,7 +47,7 @@ pub fn check(package: &Package, given: &UploadOptions, destination: &Destination
     let Some((record, kept)) = record.zip(destination.kept.as_ref()) else { return Ok(()) };
     let mut changes = unchosen_changes(package, given, kept, destination);
     changes.retain(|(change, _)| record.split(' ').any(|name| name == ALL || name == change.subject.as_str()));
-    let texts = Vec::from_iter(changes.iter().map(|(change, options)| match options {
+    let texts = Vec::from_iter(changes.iter().map(|(change, options)| match options.as_slice() {
         [] => change.to_string(),
         _ => format!("{change} ({})", options.join(", ")),
     }));
@@ -58,21 +61,25 @@ pub fn check(package: &Package, given: &UploadOptions, destination: &Destination
     Ok(())
 }
 
-/// The settings that the upload changes, unless only given options decide them. Each comes with its options.
+/// The settings that the upload changes, unless only given options decide them. Each comes with the options to give.
 fn unchosen_changes(
     package: &Package,
     given: &UploadOptions,
     kept: &UploadOptions,
     destination: &Destination,
-) -> Vec<(Change, &'static [&'static str])> {
+) -> Vec<(Change, Vec<&'static str>)> {
     let Some((definition, details)) = &destination.current else { return Vec::new() };
-    let old = Side { definition, details, files: None };
-    let new = Side { definition: &package.definition, details: &package.details, files: None };
-    let has_same_cases = definition.cases == package.definition.cases;
+    let before = comparable(definition, &package.definition);
+    let after = comparable(&package.definition, definition);
+    let old = Side { definition: &before, details, files: None };
+    let new = Side { definition: &after, details: &package.details, files: None };
     let given = given.given();
     let kept = kept.given();
     let unchosen = |change: Change| {
-        let options = options_of(change.subject, has_same_cases)?;
+        let options = match change.subject {
+            Subject::Comparison | Subject::Checker | Subject::Interactor => judging_options(&change, &before, &after),
+            other => options_of(other)?.to_vec(),
+        };
         let is_chosen = options.iter().any(|name| given.contains_key(*name))
             && options.iter().all(|name| !kept.contains_key(*name));
         (!is_chosen).then_some((change, options))
@@ -80,12 +87,67 @@ fn unchosen_changes(
     difference::between(old, new).into_iter().filter_map(unchosen).collect()
 }
 
-/// The options that decide a setting. `None` for the content of files, which any upload replaces.
-fn options_of(subject: Subject, has_same_cases: bool) -> Option<&'static [&'static str]> {
+/// Leaves out what differs although nobody has changed a setting: `whole_words`, and cases that only one version has.
+fn comparable(definition: &Definition, other: &Definition) -> Definition {
+    let others: BTreeSet<&String> = other.cases.iter().collect();
+    let is_shared = |index: usize| definition.cases.get(index).is_some_and(|case| others.contains(case));
+    let mut shared = definition.clone();
+    clear_whole_words(&mut shared);
+    shared.case_arguments.retain(|index, _| is_shared(*index));
+    for group in &mut shared.groups {
+        group.cases.retain(|index| is_shared(*index));
+    }
+    if let Some(folders) = &mut shared.folders {
+        retain_cases(&mut folders.data, &is_shared);
+    }
+    shared
+}
+
+fn retain_cases(folder: &mut Folder, is_kept: &impl Fn(usize) -> bool) {
+    folder.children.retain_mut(|child| match child {
+        Child::Case(index) => is_kept(*index),
+        Child::Folder(inner) => {
+            retain_cases(inner, is_kept);
+            !inner.children.is_empty()
+        }
+    });
+}
+
+/// Only the options that choose this change of the comparison, checker or interactor. Not all can be given together.
+fn judging_options(change: &Change, old: &Definition, new: &Definition) -> Vec<&'static str> {
+    let subject = change.subject;
+    if let Some((before, after)) = jury_of(old, subject).zip(jury_of(new, subject)) {
+        let parts = [
+            (before.program != after.program).then_some(subject.as_str()),
+            (before.convention != after.convention).then_some("convention"),
+            (before.arguments != after.arguments).then_some("arguments"),
+        ];
+        return parts.into_iter().flatten().collect();
+    }
+    match (change.kind, &old.judging, &new.judging) {
+        (_, Judging::IcpcComparison { .. }, Judging::IcpcComparison { .. }) => vec!["arguments"],
+        (Kind::Added | Kind::Changed, ..) => vec![subject.as_str()],
+        // Whatever takes its place has to be chosen.
+        (Kind::Removed, _, Judging::Checker(_)) => vec!["checker"],
+        (Kind::Removed, _, Judging::Interactor(_)) => vec!["interactor"],
+        (Kind::Removed, _, Judging::Manager { .. }) => Vec::new(),
+        (Kind::Removed, ..) => vec!["comparison"],
+    }
+}
+
+fn jury_of(definition: &Definition, subject: Subject) -> Option<&JuryProgram> {
+    match (subject, &definition.judging, &definition.after_interactor) {
+        (Subject::Checker, Judging::Checker(jury), _)
+        | (Subject::Checker, _, Some(AfterInteractor::Checker(jury)))
+        | (Subject::Interactor, Judging::Interactor(jury), _) => Some(jury),
+        _ => None,
+    }
+}
+
+/// The options that affect a setting. `None` for the content of files, which any upload replaces.
+fn options_of(subject: Subject) -> Option<&'static [&'static str]> {
     use Subject as S;
     Some(match subject {
-        // These list cases, so they change with every case that is added.
-        S::GroupCases | S::Grader | S::CaseArguments if !has_same_cases => return None,
         S::Name => &["name"],
         S::TimeLimit => &["time_limit_ms"],
         S::TimeFactor => &["time_factors"],

@@ -21,8 +21,8 @@ const VERDICTS: [(&str, Label); 4] = [
 ];
 /// For the compiled form of a pattern.
 const PATTERN_BYTES_MAX: usize = 16 << 10;
-/// For all patterns with `*` together. Matching takes their length times that of all solutions' names.
-const STARRED_BYTES_MAX: usize = 1 << 10;
+/// For all patterns with `*` or braces together. Matching takes their length times that of all solutions' names.
+const WILDCARD_BYTES_MAX: usize = 1 << 10;
 /// A file that can't be read is searched for [`TIME_KEY`] up to this size.
 const SEARCH_BYTES_MAX: usize = 1 << 20;
 
@@ -94,9 +94,12 @@ impl Expectations {
             let others = settings.fields.keys().filter(|key| !HARMLESS_KEYS.split(' ').any(|known| known == *key));
             all.unchecked.extend(others.map(|key| format!("{:.200}", settings.place(key))));
         }
-        let starred = all.entries.iter().filter(|entry| entry.pattern.contains('*'));
-        if starred.map(|entry| entry.pattern.len()).sum::<usize>() > STARRED_BYTES_MAX {
-            refuse!("its patterns with * have more than {STARRED_BYTES_MAX} bytes together; name folders or files");
+        let wildcards = all.entries.iter().filter(|entry| entry.pattern.contains(['*', '{']));
+        if wildcards.map(|entry| entry.pattern.len()).sum::<usize>() > WILDCARD_BYTES_MAX {
+            refuse!(
+                "its patterns with * or braces have more than {WILDCARD_BYTES_MAX} bytes together; name folders or \
+                 files"
+            );
         }
         Ok(all)
     }

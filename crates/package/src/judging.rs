@@ -200,17 +200,21 @@ pub fn read(
 pub fn keep_words_if_unchanged(definition: &mut Definition, current: &Definition) {
     let essence = |definition: &Definition| {
         let mut essence = Definition { solutions: Vec::new(), skipped_solutions: Vec::new(), ..definition.clone() };
-        if let Judging::Checker(jury) | Judging::Interactor(jury) = &mut essence.judging {
-            jury.whole_words = false;
-        }
-        if let Some(AfterInteractor::Checker(jury)) = &mut essence.after_interactor {
-            jury.whole_words = false;
-        }
+        clear_whole_words(&mut essence);
         essence
     };
     if essence(definition) == essence(current) {
         definition.judging.clone_from(&current.judging);
         definition.after_interactor.clone_from(&current.after_interactor);
+    }
+}
+
+pub fn clear_whole_words(definition: &mut Definition) {
+    if let Judging::Checker(jury) | Judging::Interactor(jury) = &mut definition.judging {
+        jury.whole_words = false;
+    }
+    if let Some(AfterInteractor::Checker(jury)) = &mut definition.after_interactor {
+        jury.whole_words = false;
     }
 }
 

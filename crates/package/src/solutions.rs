@@ -14,13 +14,11 @@ use crate::tree::{Tree, split_extension};
 use crate::{Context, Error, programs, refuse, some_of};
 
 pub const FOLDER: &str = "submissions/";
-/// It's listed among the skipped solutions if we don't follow all of it.
-const EXPECTATIONS_FILE: &str = "submissions.yaml";
 
 const SOLUTIONS_MAX: usize = 500;
 const NO_VERDICT: &str = "its folder names no verdict";
-const NO_TIME_LIMIT: &str = "no time limit is derived, because we only follow this key in a readable file, for all \
-                             cases of a solution that has to pass them";
+const NO_TIME_LIMIT: &str = "no time limit is derived, because we only follow use_for_time_limit if it's \
+                             lower or false in a readable file, for all cases of a solution that has to pass them";
 const NEEDS_JUDGER: &str = "it has several files; upload again once you use `judge-relay judger`";
 
 /// A solution as a layout lists it.
@@ -83,7 +81,7 @@ pub fn in_folders(tree: &Tree) -> Result<Vec<Candidate>, Error> {
         has_unsupported_timing |= expected.has_unsupported_timing;
         candidates.push(in_folder(folder, name, &files, expected));
     }
-    candidates.extend(unread.map(|reason| Candidate::skipped(EXPECTATIONS_FILE.to_owned(), &reason)));
+    candidates.extend(unread.map(|reason| Candidate::skipped(SkippedSolution::EXPECTATIONS_FILE.to_owned(), &reason)));
     if has_unsupported_timing {
         candidates.push(Candidate::skipped(SkippedSolution::TIME_LIMIT_KEY.to_owned(), NO_TIME_LIMIT));
     }
@@ -123,7 +121,7 @@ pub fn read(
     spool: &mut Spool,
     warnings: &mut Vec<String>,
 ) -> Result<(Vec<Solution>, Vec<SkippedSolution>), Error> {
-    let is_note = |one: &&Candidate| matches!(one, Candidate::Skipped(one) if one.path.starts_with(EXPECTATIONS_FILE));
+    let is_note = |one: &&Candidate| matches!(one, Candidate::Skipped(one) if one.is_note());
     check_count(candidates.len() - candidates.iter().filter(is_note).take(2).count())?;
     // The package's scores mean nothing once an option replaces its points.
     let applied = |expectation: &Option<Expectation>| {
@@ -180,7 +178,7 @@ pub fn read(
             }
         }
     }
-    if let Some(SkippedSolution { reason, .. }) = skipped.iter().find(|one| one.path == EXPECTATIONS_FILE) {
+    for SkippedSolution { reason, .. } in skipped.iter().filter(|one| one.is_note()) {
         warnings.push(format!("submissions.yaml isn't fully used: {reason}"));
     }
     Ok((solutions, skipped))

@@ -29,8 +29,15 @@ impl Solution {
 }
 
 impl SkippedSolution {
+    /// The path of the entry that says which parts of this file we don't follow.
+    pub const EXPECTATIONS_FILE: &str = "submissions.yaml";
     /// The path of the entry that says why we can't follow this key. A problem that has it gets no derived time limit.
     pub const TIME_LIMIT_KEY: &str = "submissions.yaml: use_for_time_limit";
+
+    /// Whether it's about `submissions.yaml` instead of a solution.
+    pub fn is_note(&self) -> bool {
+        self.path == Self::EXPECTATIONS_FILE || self.path == Self::TIME_LIMIT_KEY
+    }
 }
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]

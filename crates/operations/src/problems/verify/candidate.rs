@@ -169,6 +169,7 @@ fn skipped(verification: &Verification) -> impl Iterator<Item = String> {
     verification
         .skipped
         .iter()
+        .filter(|solution| !solution.is_note())
         .map(|solution| format!("the solution {} was skipped: {}", solution.path, solution.reason))
 }
 
@@ -185,6 +186,8 @@ fn warnings(verification: Verification) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use judge_relay_judging::problem::SkippedSolution;
+
     use super::*;
     use crate::problems::verify::WaitingSolution;
 
@@ -204,6 +207,14 @@ mod tests {
         let wrong = WaitingSolution { path: "a.c".to_owned(), language: "c".to_owned(), expected: Label::WrongAnswer };
         let verification = Verification { waiting: vec![wrong], ..Verification::default() };
         assert!(matches!(decide(&verification, false), Decision::Reject(why) if why.starts_with(NOTHING_TO_VERIFY)));
+    }
+
+    #[test]
+    fn notes_about_expectations_are_not_called_solutions() {
+        let paths = [SkippedSolution::EXPECTATIONS_FILE, SkippedSolution::TIME_LIMIT_KEY, "accepted/a.c"];
+        let entries = paths.map(|path| SkippedSolution { path: path.to_owned(), reason: "why".to_owned() });
+        let verification = Verification { skipped: entries.into(), ..Verification::default() };
+        assert_eq!(Vec::from_iter(skipped(&verification)), ["the solution accepted/a.c was skipped: why"]);
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Derives a time limit from the accepted solutions.
 
-use judge_relay_judging::problem::{Definition, Limits, SkippedSolution, TIME_MS, TimeRule};
+use judge_relay_judging::problem::{Definition, Label, Limits, SkippedSolution, TIME_MS, TimeRule};
 use judge_relay_judging::site_languages::SiteLanguages;
 use judge_relay_protocol::Verdict;
 use judge_relay_store::problems::Version;
@@ -30,6 +30,10 @@ fn derive(definition: &Definition, site: &SiteLanguages, rule: TimeRule, accepte
     if definition.skipped_solutions.iter().any(|skipped| skipped.path == SkippedSolution::TIME_LIMIT_KEY) {
         return Err("we can't follow use_for_time_limit in submissions.yaml; state the limit".to_owned());
     }
+    let mut models = definition.solutions.iter().filter(|solution| solution.label == Label::Accepted).peekable();
+    if models.peek().is_some() && models.all(|model| !model.bounds_time_limit()) {
+        return Err("submissions.yaml doesn't let any accepted solution count; state the limit".to_owned());
+    }
     let mut trials = accepted.iter().map(|ending| &ending.trial);
     if let Some(open) = trials.find(|trial| matches!(trial.verdict, None | Some(Verdict::TimeLimitExceeded))) {
         return Err(format!("{} did not finish", open.path));
@@ -45,5 +49,29 @@ fn derive(definition: &Definition, site: &SiteLanguages, rule: TimeRule, accepte
     match u32::try_from(time_ms) {
         Ok(time_ms) if longest <= u64::from(*TIME_MS.end()) => Ok(time_ms),
         _ => Err(format!("it would be {longest} ms, and may be {}; state one, or verify with PyPy", TIME_MS.end())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn exempt_solutions_are_not_said_to_have_failed() {
+        let hash = "0".repeat(64);
+        let definition = json!({
+            "limits": {"time_ms": 1000, "memory_mib": 64, "output_mib": 8}, "time_percent": {}, "policy": "all",
+            "cases": ["1"], "data": hash, "judging": "heng_comparison", "skipped_solutions": [],
+            "solutions": [{
+                "path": "accepted/a.c", "label": "accepted",
+                "program": {"language": "c", "options": {}, "source": hash},
+                "expectation": {"permitted": ["accepted"], "required": [], "score": null, "is_untimed": true},
+            }],
+        });
+        let definition: Definition = serde_json::from_value(definition).unwrap();
+        let reason = derive(&definition, &SiteLanguages::default(), TimeRule::LEGACY, &[]).unwrap_err();
+        assert!(reason.starts_with("submissions.yaml"), "{reason}");
     }
 }

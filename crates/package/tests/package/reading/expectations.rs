@@ -121,6 +121,9 @@ fn the_upload_warns_of_a_file_that_it_does_not_read() {
         (with(&entries(3000, "accepted/", "permitted: AC")), "only the folders count, because submissions/"),
         (with("accepted: &a {permitted: AC}\nother: *a"), "aliases are not supported"),
         (with(&entries(129, "own*", "permitted: AC")), "more than 1024 bytes"),
+        (with(&entries(129, "{a,}", "permitted: AC")), "more than 1024 bytes"),
+        (with("accepted: {use_for_time_limit: true}"), "we only follow use_for_time_limit"),
+        (with("accepted: {permitted: [AC, WA], use_for_time_limit: lower}"), "we only follow use_for_time_limit"),
         (with("").replace("submissions.yaml", "submissions.yml"), "submissions.yml has settings"),
         (with("").replace("submissions/submissions.yaml", "submissions.yaml"), "name it submissions/submissions.yaml"),
     ] {

@@ -4,7 +4,7 @@ use judge_relay_package::{Bounds, Destination, Input, Package};
 use serde_json::{Value, json};
 
 use super::properties::{downloaded, file_with};
-use super::{assert_warns, cases, options, read_with, try_into};
+use super::{assert_warns, cases, options, read_for_heng, read_with, try_into};
 
 /// The upload after `current` keeps all of its options.
 fn after(current: &Package) -> Destination {
@@ -165,4 +165,47 @@ fn a_problem_that_began_as_a_download_keeps_its_settings() {
     let rejection = try_into(&after(&copy), &files, json!({})).unwrap_err().to_string();
     assert!(rejection.contains("added sample sample (samples)"), "{rejection}");
     try_into(&after(&copy), &cases("1 2 sample"), json!({"samples": "none"})).unwrap();
+}
+
+/// Uploads `files`, and then a download that was changed to what `edited` says.
+fn after_edit(files: &str, edited: &str, fields: &Value) -> Destination {
+    let current = read_with(files, fields.clone());
+    after(&upload_download(&read_with(edited, fields.clone()), &after(&current)))
+}
+
+#[test]
+fn a_new_case_hides_no_undone_setting() {
+    let graded = include_str!("../../../../../fuzz/corpus/package/graders");
+    let linked = "@data/secret/a/0.in -> ../../sample/1.in\n@data/secret/a/0.ans -> ../../sample/1.ans\n";
+    let of_case = |value| icpc(&format!("@data/secret/1.yaml\noutput_validator_args: [float_tolerance, {value}]"));
+    for (files, edited, added, expected) in [
+        (graded.to_owned(), graded.replace("g.py\n", "g.py\nfixed\n"), "data/secret/a/2", "changed grader"),
+        (graded.to_owned(), format!("{graded}{linked}"), "data/secret/a/2", "changed group_cases"),
+        (of_case(1), of_case(2), "data/secret/0", "changed case_arguments"),
+    ] {
+        let destination = after_edit(&files, &edited, &json!({}));
+        let rejection = try_into(&destination, &(files + &cases(added)), json!({})).unwrap_err().to_string();
+        assert!(rejection.contains(expected), "{rejection}");
+        try_into(&destination, &(edited + &cases(added)), json!({})).unwrap();
+    }
+}
+
+#[test]
+fn an_edited_checker_needs_only_its_own_option() {
+    let files = format!("{}@c.py\nold\n", cases("1"));
+    let fields = json!({"checker": "c.py", "convention": "heng"});
+    let mut destination = after_edit(&files, &files.replace("old", "new"), &fields);
+    let rejection = try_into(&destination, &files, json!({})).unwrap_err().to_string();
+    assert!(rejection.contains("(checker)"), "{rejection}");
+    destination.kept = Some(options(json!({"convention": "heng"})));
+    try_into(&destination, &files, json!({"checker": "c.py"})).unwrap();
+}
+
+#[test]
+fn whole_words_are_no_setting_of_a_download() {
+    let files = format!("{}@c.py\n", cases("1"));
+    let fields = json!({"checker": "c.py"});
+    let copy = upload_download(&read_for_heng(&files, fields.clone()), &Destination::default());
+    let destination = Destination { kept: Some(options(fields)), ..after(&copy) };
+    try_into(&destination, &(files + &cases("2")), json!({})).unwrap();
 }
