@@ -788,6 +788,7 @@ CREATE TABLE problem_versions (
     is_scored boolean NOT NULL GENERATED ALWAYS AS (definition ? 'groups'::text) STORED,
     languages jsonb GENERATED ALWAYS AS (definition -> 'languages'::text) STORED,
     fingerprint bytea NOT NULL GENERATED ALWAYS AS (sha256(decode(replace(((definition - 'solutions'::text - 'skipped_solutions'::text)::text) || COALESCE(details ->> 'online_judge'::text, 'false'::text), chr(92), chr(92) || chr(92)), 'escape'::text))) STORED,
+    is_tried boolean NOT NULL DEFAULT false,
     CONSTRAINT problem_versions_pkey PRIMARY KEY (id),
     CONSTRAINT problem_versions_tenant_problem_id_number_key UNIQUE (tenant, problem_id, number),
     CONSTRAINT problem_versions_number_check CHECK (number > 0)
