@@ -238,11 +238,17 @@ async fn reset_tables(database: &TestDatabase) -> String {
 }
 
 /// From now on PostgreSQL's clock stands still but for a microsecond at each look, for everybody in this database.
+///
+/// Its timeouts still follow real time. A short one would end a wait for a lock at a step that depends on the machine's
+/// speed, so a transaction can't shorten them.
 const CLOCK: &str = "
     create schema story;
     create sequence story.clock;
     create function story.clock_timestamp() returns timestamptz language sql volatile
         as $$ select pg_catalog.to_timestamp(pg_catalog.nextval('story.clock') / 1000000.0) $$;
+    create function story.set_config(setting text, value text, is_local boolean) returns text language sql volatile
+        as $$ select pg_catalog.set_config(
+            setting, case when setting like '%timeout' then current_setting(setting) else value end, is_local) $$;
     do $$ begin
         execute format('alter database %I set search_path = story, pg_catalog, public', current_database());
     end $$;
