@@ -183,12 +183,11 @@ fn a_long_output_is_cut(rig: &Rig) {
 #[test]
 fn with_whole_words_an_unknown_message_is_the_checkers_failure() {
     let rig = Rig::new(Sandbox::Local, "plaintext,python", &NO_ISOLATION);
-    let job = checked_in("python", "heng", "print('Actual 0, expected 4')");
+    let job = checked_in("python", "heng", &format!("print('Actual 0, expected {SECRET}')"));
     rig.expect(&job, "Accepted");
-    let result = rig.expect(&with(job, "/check/checker/whole_words", true), FAULT);
-    let message = result["cases"][0]["extraMessage"].as_str().unwrap();
-    assert!(message.contains("Start the message with the word `ok`") && !message.contains("Actual"), "{result}");
-    assert!(result.to_string().contains("Actual 0, expected 4"), "{result}");
+    let failure = failure_of(&rig, &with(job, "/check/checker/whole_words", true), FAULT);
+    assert!(failure.message.contains("Start the message with the word `ok`"), "{}", failure.message);
+    assert!(json!(failure.case.unwrap().checker_output).to_string().contains(SECRET));
 
     let healthy = checked_in("python", "heng", "import sys; print('ok'); print('read 3', file=sys.stderr)");
     rig.expect(&with(healthy, "/check/checker/whole_words", true), "Accepted");

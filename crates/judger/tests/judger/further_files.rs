@@ -145,6 +145,17 @@ fn only_loaded_modules_must_go() {
     rig.expect(&program("python", &in_subfolder), "Accepted");
 }
 
+#[test]
+fn no_file_replaces_a_module_while_python_starts() {
+    // With this option, Python loads `warnings` at its start on every host.
+    let languages = languages_file("python.run = ['python3', '-W', 'ignore', '{source}']");
+    let rig = Rig::new(Sandbox::Local, "python", &["--languages", languages.to_str().unwrap()]);
+    for path in ["main.py", "src/main.py"] {
+        let files = [(path, "from util import triple\nprint(triple(2))"), UTIL_PY, ("warnings.py", "print(0)")];
+        rig.expect(&program("python", &files), "Accepted");
+    }
+}
+
 fn other_systems_are_explained(rig: &Rig) {
     let job = program("c", &[("main.c", "#include \"Util.h\""), ("util.h", "")]);
     expect_for_teacher(rig, &job, "CompileError", "main.c names \"Util.h\" instead of util.h");
@@ -175,10 +186,10 @@ fn scripts(rig: &Rig) {
     );
 }
 
-/// Every Python loads `encodings` to start. The others are loaded by `.pth` files, such as matplotlib's.
+/// A host's `.pth` files, such as matplotlib's, load these modules while Python starts.
 fn names_of_pythons_library(rig: &Rig) {
     let start = "from util import triple\nprint(triple(int(input())))";
-    for name in ["encodings.py", "operator.py", "types.py"] {
+    for name in ["operator.py", "types.py"] {
         rig.expect(&program("python", &[(name, start), UTIL_PY]), "Accepted");
         let unused = (name, "raise SystemExit(1)");
         for path in ["main.py", "src/main.py"] {
