@@ -99,6 +99,8 @@ async fn a_group_that_recreates_itself_before_its_position_is_known_gets_everyth
 async fn a_consumer_that_recreates_a_deleted_stream_does_not_hide_the_loss_from_another_group() {
     let site = Site::start().await;
     let old = site.old_verdict(9).await;
+    // The position is then exactly the event's time.
+    site.database.execute("update outbox_events set published_at = published_at - interval '1 minute'").await;
     site.group("eager", 1, &[0]).await;
     site.group("away", 0, &[]).await;
     site.settle().await;

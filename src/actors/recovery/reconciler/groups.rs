@@ -61,7 +61,8 @@ fn reach(engine: &Engine) -> Reach {
 
 /// The age up to which a group expects events to be in the stream. Those that await a resend are known to be missing.
 pub(super) fn needed_age(engine: &Engine, known: &[GroupPosition]) -> Duration {
-    let age = |group: &GroupPosition| (group.read_at - group.acknowledged_until?).to_std().ok();
+    // The margin keeps the event at a position within this age while time passes.
+    let age = |group: &GroupPosition| Some((group.read_at - group.acknowledged_until?).to_std().ok()? + TRANSIT_TIME);
     let oldest = known.iter().filter_map(age).max().filter(|_| known.iter().all(|group| !group.awaits_resend));
     oldest.unwrap_or_default().min(reach(engine).kept - TRANSIT_TIME * 2).max(engine.config.pace.events_resend)
 }
