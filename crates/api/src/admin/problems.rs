@@ -1,7 +1,5 @@
 //! `/v1/admin/problems`: uploading and reading problems.
 
-use std::time::Duration;
-
 use actix_web::{HttpResponse, web};
 use judge_relay_judging::problem::UploadOptions;
 use judge_relay_operations::problems::report::{self, ProblemList, ProblemReport};
@@ -15,9 +13,6 @@ use crate::error::ApiError;
 use crate::limits::bodies::discard;
 use crate::query::{QueryString, query};
 use crate::{Api, spooled_body};
-
-/// How long an upload waits for its solutions. Our clients give up after ten minutes.
-const VERIFY_WAIT: Duration = Duration::from_mins(9);
 
 /// A zip that contains an ICPC, Polygon, Hydro, CMS or IOI package, or pairs of files such as `1.in` and `1.out`.
 #[derive(ToSchema)]
@@ -116,6 +111,8 @@ query! {
         verify: Option<bool> = boolean(),
         /// Don't try the problem's own programs, such as its checker, before the version becomes current.
         skip_trial: Option<bool> = boolean(),
+        /// How long to wait for the trial, up to 3600. The default is 45, or 540 with `verify`.
+        timeout_seconds: Option<u16> = number(0, Demands::TIMEOUT_SECONDS_MAX),
     }
 }
 
@@ -151,9 +148,13 @@ pub async fn upload(
     let receive = async {
         let (options, mode) = query.read()?;
         super::known_tenant(&call).await?;
-        let verify_within = (mode.verify == Some(true)).then_some(VERIFY_WAIT);
+        let demands = Demands {
+            verifies: mode.verify == Some(true),
+            skips_trial: mode.skip_trial == Some(true),
+            timeout_seconds: mode.timeout_seconds,
+        };
         let upload = Upload::begin(session, &id, options)?
-            .demand(Demands { verify_within, skips_trial: mode.skip_trial == Some(true) })
+            .demand(demands)
             .keep_options(mode.keep_options != Some(false))
             .dry_run(mode.dry_run == Some(true));
         let slot = call.api.uploads.take(call.tenant()).ok_or(ApiError::TooManyUploads)?;

@@ -3,7 +3,6 @@
 use std::future::pending;
 use std::path::PathBuf;
 use std::str::FromStr;
-use std::time::Duration;
 
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
@@ -126,6 +125,10 @@ pub(super) struct Arguments {
     /// Don't try the problem's own programs, such as its checker, before the version becomes current.
     #[arg(long)]
     skip_trial: bool,
+    /// How long to wait for the trial, up to 3600. Defaults to 45, or to 3600 with --verify.
+    #[arg(long, value_name = "SECONDS")]
+    #[arg(value_parser = clap::value_parser!(u16).range(..=i64::from(Demands::TIMEOUT_SECONDS_MAX)))]
+    timeout: Option<u16>,
     /// The maximum size of the zip, or of a folder's test data once it's zipped. Unpacked, the test data can be up to
     /// four times this size.
     #[arg(long, value_name = "BYTES", env = "JUDGE_RELAY_UPLOAD_BYTES", default_value_t = 256 << 20,
@@ -171,8 +174,11 @@ impl Arguments {
 }
 
 pub(super) async fn upload(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
-    let demands =
-        Demands { verify_within: arguments.verify.then_some(Duration::MAX), skips_trial: arguments.skip_trial };
+    let demands = Demands {
+        verifies: arguments.verify,
+        skips_trial: arguments.skip_trial,
+        timeout_seconds: arguments.timeout.or(arguments.verify.then_some(Demands::TIMEOUT_SECONDS_MAX)),
+    };
     let uploaded = async {
         let upload = Upload::begin(session, &arguments.id, arguments.options())?
             .keep_options(arguments.keep_options != Some(false))

@@ -1,10 +1,12 @@
 //! What the judge can do with a problem.
 
+use chrono::TimeDelta;
 use judge_relay_judging::job::Feature;
 use judge_relay_judging::problem::Definition;
+use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::controller::judge::JudgeKind;
 use judge_relay_protocol::heng::request::of_problem;
-use judge_relay_store::delivery::controller;
+use judge_relay_store::delivery::controller::{self, CurrentModel};
 use judge_relay_store::problems::languages;
 
 use super::upload::invalid;
@@ -13,6 +15,8 @@ use crate::{Outcome, Session};
 
 /// A problem must leave at least this much of heng's request for the source.
 const SOURCE_ROOM_MIN: usize = 16 * 1024;
+/// With an older report, no replica is running that could pass a trial to the judge.
+const REPORT_AGE_MAX: TimeDelta = TimeDelta::seconds(30);
 
 #[derive(Clone, Debug)]
 pub struct Support {
@@ -98,11 +102,12 @@ pub async fn unknown_languages(session: Session<'_>, definition: &Definition) ->
     Ok(definition.time_percent.keys().filter_map(warning).chain(taken.filter_map(unoffered)).collect())
 }
 
-/// Whether the judge has a worker, according to a recent report.
+/// Whether the judge has a worker. A busy replica may be late with its report, which mustn't let an upload in untried.
 pub(super) async fn is_judge_running(session: Session<'_>) -> Outcome<bool> {
-    let now = session.store(controller::read(session.pool)).await?.now;
-    let report = session.store(controller::report(session.pool)).await?;
-    Ok(report.is_some_and(|report| report.is_fresh(now) && report.has_judger()))
+    let CurrentModel { model, now } = session.store(controller::read(session.pool)).await?;
+    let report = session.store(controller::report(session.pool)).await?.unwrap_or_default();
+    let is_only_late = model.state() != Availability::Unreachable && now - report.at < REPORT_AGE_MAX;
+    Ok(report.has_judger() && (report.is_fresh(now) || is_only_late))
 }
 
 /// A warning if a problem's own programs can't be tried now.

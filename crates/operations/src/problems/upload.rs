@@ -266,7 +266,7 @@ async fn add_after_trial(
     warnings: &mut Vec<String>,
 ) -> Outcome<(Version, bool)> {
     let (next, _) = preview_version(session, new, previous).await?;
-    if demands.verify_within.is_some() {
+    if demands.verifies {
         let checks = Checks::read(session, &next).await?;
         let is_tried = checks.tried != Some(false) || demands.skips_trial;
         if is_tried && checks.verified == Some(true) && candidate::was_verified_as_it_is(session, &next).await? {

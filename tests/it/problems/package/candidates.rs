@@ -7,7 +7,7 @@ use std::sync::Arc;
 use judge_relay_judging::problem::UploadOptions;
 use judge_relay_operations::problems::manage::{self, SetLimits};
 use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem};
-use judge_relay_operations::problems::verify;
+use judge_relay_operations::problems::verify::{self, Demands};
 use judge_relay_operations::{OperationError, Outcome, Session};
 
 use crate::harness::database::TestDatabase;
@@ -18,8 +18,9 @@ use crate::harness::wait::until_equal;
 const OPEN: &str = "select count(*) from submissions where state = 'pending'";
 const VERSIONS: &str = "select count(*) from problem_versions where tenant = 'default'";
 const END_TRIAL: &str = "update verifications set finished_at = clock_timestamp(), revision = revision + 1";
+/// Nothing renews this report, so it's dated ahead.
 const REPORT_JUDGER: &str = "with known as (update controller_state set is_judger = true)
-    update controller_reports set report = jsonb_build_object('at', clock_timestamp(), 'sandboxes', '[]'::jsonb,
+    update controller_reports set report = jsonb_build_object('at', clock_timestamp() + interval '1 hour',
         'judgers', '[{\"name\": \"local\", \"capacity\": 2, \"load\": 0}]'::jsonb)";
 
 fn session(database: &TestDatabase) -> Session<'_> {
@@ -30,6 +31,7 @@ fn session(database: &TestDatabase) -> Session<'_> {
 async fn upload_with(
     database: &TestDatabase,
     comment: &str,
+    timeout_seconds: u16,
     slot: Arc<()>,
     stop: impl Future<Output = ()>,
 ) -> Outcome<UploadedProblem> {
@@ -37,11 +39,15 @@ async fn upload_with(
     file.write_all(&zip_of(&[("1.in", "1"), ("1.out", "1"), ("c.py", &format!("print('ok') # {comment}"))])).unwrap();
     let options = UploadOptions { checker: Some("c.py".to_owned()), ..UploadOptions::default() };
     let session = session(database);
-    Upload::begin(session, "p", options)?.finish(session, Input::Uploaded(file), 1 << 20, slot, stop).await
+    let demands = Demands { timeout_seconds: Some(timeout_seconds), ..Demands::default() };
+    Upload::begin(session, "p", options)?
+        .demand(demands)
+        .finish(session, Input::Uploaded(file), 1 << 20, slot, stop)
+        .await
 }
 
 async fn upload(database: &TestDatabase, comment: &str) -> Outcome<UploadedProblem> {
-    upload_with(database, comment, Arc::default(), pending()).await
+    upload_with(database, comment, Demands::TIMEOUT_SECONDS_MAX, Arc::default(), pending()).await
 }
 
 /// The problem has one version, from before a judger was running.
@@ -105,13 +111,28 @@ async fn a_waiting_upload_holds_no_slot_and_can_be_resumed() {
         until_waiting(&database).await;
         assert_eq!(Arc::strong_count(&slot), 1);
     };
-    let stopped = upload_with(&database, "second", Arc::clone(&slot), stop).await;
+    let stopped = upload_with(&database, "second", Demands::TIMEOUT_SECONDS_MAX, Arc::clone(&slot), stop).await;
     assert!(matches!(stopped, Err(OperationError::TrialUnfinished(_))), "{stopped:?}");
+    let late = upload_with(&database, "second", 0, Arc::default(), pending()).await;
+    assert!(matches!(late, Err(OperationError::TrialUnfinished(_))), "{late:?}");
     database.execute(END_TRIAL).await;
     assert_eq!(database.row(VERSIONS).await, "1");
 
     assert_eq!(upload(&database, "second").await.unwrap().current.version, 2);
     assert_eq!(database.row("select count(*) from submissions").await, "1");
+}
+
+#[tokio::test]
+async fn an_upload_goes_live_when_its_judger_is_gone() {
+    let database = with_problem().await;
+    let stop_judger = async {
+        until_waiting(&database).await;
+        database.execute("update controller_reports set report = report - 'judgers'").await;
+    };
+    let (uploaded, ()) = tokio::join!(upload(&database, "second"), stop_judger);
+    let uploaded = uploaded.unwrap();
+    assert_eq!(uploaded.current.version, 2);
+    assert_eq!(uploaded.checks.tried, Some(false));
 }
 
 #[tokio::test]

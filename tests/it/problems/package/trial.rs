@@ -6,7 +6,6 @@ use serde_json::{Value, json};
 use super::properties::files_of;
 use super::verify::start;
 use crate::harness::app::{Answer, Processes, TestApp};
-use crate::harness::cases::run_cases;
 use crate::harness::problems::zip_of;
 use crate::harness::wait::until_equal;
 
@@ -17,7 +16,7 @@ const HEALTHY: &str = "print('ok' if output == answer else 'wrong')";
 async fn put(service: &TestApp<Processes>, id: &str, files: &str, options: &str) -> Answer {
     let files = files_of(format!("{CASE}{files}").as_bytes());
     let files = Vec::from_iter(files.into_iter().map(|(path, content)| (String::from_utf8(path).unwrap(), content)));
-    let path = format!("/v1/admin/problems/{id}?time_limit_ms=9000&{options}");
+    let path = format!("/v1/admin/problems/{id}?time_limit_ms=9000&timeout_seconds=3600&{options}");
     service.send("PUT", &path, ADMIN_TOKEN, &[], zip_of(&files)).await
 }
 
@@ -39,7 +38,12 @@ fn assert_rejected(answer: &Answer, words: &str) {
 #[actix::test]
 async fn only_what_would_misjudge_is_rejected() {
     let service = start("c,python").await;
-    run_cases(&service, &[&checkers_in_python, &a_checker_in_c, &drivers, &a_missing_language, &solutions]).await;
+    // Trials take turns in one slot, so these would gain nothing by running at once.
+    checkers_in_python(&service).await;
+    a_checker_in_c(&service).await;
+    drivers(&service).await;
+    a_missing_language(&service).await;
+    solutions(&service).await;
     let notices = service.read("/v1/status", ADMIN_TOKEN).await["problems"].to_string();
     assert!(!notices.contains("checker_failing") && !notices.contains("dead_letters"), "{notices}");
 }

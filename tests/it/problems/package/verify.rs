@@ -49,9 +49,12 @@ async fn verify_compares_verdicts_with_folders_and_counts_nothing() {
     assert_eq!((outcomes(&report), code), (json!([["accepted", null, true]]), 0));
 
     let (report, code) = verify(DIFFERING).await;
-    assert_eq!((outcomes(&report), code), (json!([["wrong_answer", "2", false], [null, null, false]]), 1));
+    assert_eq!((outcomes(&report), code), (json!([["wrong_answer", "2", false]]), 1));
     assert!(report["solutions"][0]["message"].as_str().unwrap().starts_with("first difference"), "{report:#}");
-    assert!(report["solutions"][1]["message"].as_str().unwrap().contains("rust"), "{report:#}");
+    assert_eq!(
+        report["skipped"],
+        json!([{"path": "accepted/unknown.rs", "reason": "no sandbox has the language rust"}])
+    );
 
     for sql in [
         &format!("select from submissions where tenant <> '~shadow:{TENANT}' or state not in ('judged', 'cancelled')"),
@@ -129,18 +132,18 @@ async fn a_strict_checker_and_a_misspelt_language_get_warnings(service: &TestApp
 async fn the_checker_gets_an_empty_output(service: &TestApp<Processes>) {
     let cases = "@1.in\n@1.out\n\n@2.in\n@2.out\n7\n@submissions/accepted/a.py\nprint(7)\n";
     let words = "import sys\noutput, answer = (set(open(path).read().split()) for path in sys.argv[2:])";
-    for (decision, warning) in [
-        ("exit(not answer <= output)", None),
-        ("exit(not output <= answer)", Some("accepts an empty output for 2,")),
-        ("exit(not answer)", Some("accepts an empty output for 2,")),
+    for (decision, expected) in [
+        ("exit(not answer <= output)", &[][..]),
+        ("exit(not output <= answer)", &["accepts an empty output for 2,"]),
+        ("exit(not answer)", &["for the jury's answer of 1;", "accepts an empty output for 2,"]),
     ] {
         let folder = folder(&files_of(format!("{cases}@c.py\n{words}\n{decision}\n").as_bytes()));
         let path = folder.path().to_str().unwrap();
         let upload = ["upload", "empty", path, "--checker=c.py", "--convention=testlib", "--time-limit-ms=9000"];
         let uploaded = problems(service, &upload).await;
         let warnings = uploaded["warnings"].as_array().unwrap();
-        assert_eq!(warnings.len(), usize::from(warning.is_some()), "{uploaded:#}");
-        assert!(warning.is_none_or(|part| warnings[0].to_string().contains(part)), "{uploaded:#}");
+        assert_eq!(warnings.len(), expected.len(), "{uploaded:#}");
+        assert!(warnings.iter().zip(expected).all(|(one, part)| one.to_string().contains(part)), "{uploaded:#}");
     }
 
     for (decision, passes) in [("exit(not answer <= output)", true), ("assert answer <= output", false)] {
@@ -197,9 +200,10 @@ async fn an_upload_compiles_its_checker(service: &TestApp<Processes>) {
         let folder = folder(&files_of(files.as_bytes()));
         let path = folder.path().to_str().unwrap().to_owned();
         let url = service.database_url().to_owned();
-        let upload = move || run_on(&url, &["problems", "upload", "compiled", &path, "--time-limit-ms=1000"]);
+        let upload =
+            move || run_on(&url, &["problems", "upload", "compiled", &path, "--time-limit-ms=1000", "--timeout=3600"]);
         let output = tokio::task::spawn_blocking(upload).await.unwrap();
-        let text = String::from_utf8_lossy(&output.stdout);
+        let text = String::from_utf8_lossy(if expected.is_some() { &output.stderr } else { &output.stdout });
         assert_eq!(output.status.code(), Some(expected.is_some().into()), "{output:?}");
         assert_eq!(text.contains("does not compile"), expected.is_some(), "{text}");
         assert!(expected.map_or(!text.contains("warning"), |place| text.contains(place)), "{text}");
@@ -304,7 +308,7 @@ async fn a_package_states_its_expectations(service: &TestApp<Processes>) {
     let files = format!(
         "@problem.yaml\nproblem_format_version: 2025-09\ntype: scoring\n\
          @data/secret/1.in\n1\n@data/secret/1.ans\n1\n@data/secret/2.in\n2\n@data/secret/2.ans\n2\n\
-         @output_validator/v.py\nif input() != '1': exit(43)\n\
+         @output_validator/v.py\nif open(0).read() != '1\\n': exit(43)\n\
          print(0.5, file=open('score_multiplier.txt', 'w'), flush=True)\nexit(42)\n\
          @submissions/own/a.py\nprint(1)\n@submissions/own/b.py\nprint(input())\n\
          @submissions/own/c.py\n{crashes_later}\n\
@@ -356,7 +360,9 @@ pub(super) async fn start(languages: &str) -> TestApp<Processes> {
 /// The JSON of a subcommand of `problems`.
 pub(super) async fn problems(service: &TestApp<Processes>, arguments: &[&str]) -> Value {
     let url = service.database.stores.database_url.clone();
-    let words: Vec<String> = [&["problems"], arguments, &["--json"]].concat().into_iter().map(str::to_owned).collect();
+    // The cases of a test take turns in one slot.
+    let last: &[&str] = if arguments[0] == "upload" { &["--json", "--timeout=3600"] } else { &["--json"] };
+    let words: Vec<String> = [&["problems"], arguments, last].concat().into_iter().map(str::to_owned).collect();
     let run = move || run_on(&url, &words.iter().map(String::as_str).collect::<Vec<_>>());
     let output = tokio::task::spawn_blocking(run).await.unwrap();
     serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))

@@ -14,11 +14,14 @@ use super::plan::{Plan, Requester};
 use super::report::Verification;
 use super::{DEFAULT_TIMEOUT_SECONDS, StartVerification, Trial};
 use crate::common::retry::until;
+use crate::problems::support::is_judge_running;
 use crate::problems::upload::{invalid, overtaken};
 use crate::{OperationError, Outcome, Session};
 
-/// The longest wait for a trial without solutions. Many proxies end a silent request after a minute.
-const TRIAL_WAIT: Duration = Duration::from_secs(45);
+/// The usual wait for a trial without solutions. Many proxies end a silent request after a minute.
+const TRIAL_SECONDS: u16 = 45;
+/// The same with solutions. Our clients give up after ten minutes.
+const VERIFY_SECONDS: u16 = 540;
 /// A long wait polls less often, so that many of them don't burden PostgreSQL.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 /// The most solutions that a rejection describes.
@@ -31,10 +34,21 @@ const SKIP: &str = "To upload it anyway, use the option skip_trial.";
 /// What must pass before an upload becomes current.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Demands {
-    /// Its solutions must agree with their folders, and the upload waits this long for them.
-    pub verify_within: Option<Duration>,
+    /// Its solutions must agree with their folders.
+    pub verifies: bool,
     /// Its own programs aren't tried.
     pub skips_trial: bool,
+    pub timeout_seconds: Option<u16>,
+}
+
+impl Demands {
+    /// A verification doesn't last any longer.
+    pub const TIMEOUT_SECONDS_MAX: u16 = DEFAULT_TIMEOUT_SECONDS as u16;
+
+    fn timeout(self) -> Duration {
+        let usual = if self.verifies { VERIFY_SECONDS } else { TRIAL_SECONDS };
+        Duration::from_secs(self.timeout_seconds.unwrap_or(usual).into())
+    }
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -57,7 +71,7 @@ pub async fn was_verified_as_it_is(session: Session<'_>, version: &Version) -> O
 pub async fn enter(session: Session<'_>, version: Version, demands: Demands) -> Outcome<Uuid> {
     let id = session.store(trials::add_variant(session.pool, &version, &version.definition, session.by)).await?;
     let version = Version { id, ..version };
-    let is_checker_only = demands.verify_within.is_none();
+    let is_checker_only = !demands.verifies;
     // The few short jobs of a trial mustn't wait behind a rejudge, or for its lane to be resumed.
     let lane = if is_checker_only { "default" } else { super::usual_lane(session).await? };
     let command = StartVerification { checker_only: Some(is_checker_only), ..StartVerification::default() };
@@ -80,8 +94,8 @@ pub async fn wait(session: Session<'_>, id: Uuid, demands: Demands) -> Outcome<V
         sleep((began.elapsed() / 50).min(PAUSE_MAX)).await;
         super::advance(session, id).await?;
         let (verification, room) = super::read_with_room(session, id).await?;
-        let is_late = began.elapsed() >= demands.verify_within.unwrap_or(TRIAL_WAIT);
-        let is_over = is_late || matches!(room, Some(Room::LanePaused));
+        let is_late = began.elapsed() >= demands.timeout();
+        let is_over = is_late || matches!(room, Some(Room::LanePaused)) || !is_judge_running(session).await?;
         Ok((is_over || decide(&verification, false) != Decision::Postpone).then_some(verification))
     };
     match until(poll, async || ()).await {
@@ -98,16 +112,17 @@ pub async fn conclude(
     is_first: bool,
 ) -> Outcome<(Addition, Vec<String>)> {
     let error = match decide(&verification, is_first) {
-        Decision::Promote => {
-            let addition = session.store(candidates::promote(session.pool, verification.id, new)).await?;
-            return Ok((addition, warnings(verification)));
-        }
-        Decision::Postpone => {
+        Decision::Postpone if !verification.checker_only || is_judge_running(session).await? => {
             let reasons = verification.reason_for_wait.iter().flat_map(|reason| [" (", reason.as_str(), ")"]);
             return Err(OperationError::TrialUnfinished(format!(
                 "the trial of this upload hasn't finished{}, so the problem is unchanged; repeat the upload to resume it",
                 String::from_iter(reasons)
             )));
+        }
+        // An upload works without a judger, also if that has stopped just now.
+        Decision::Promote | Decision::Postpone => {
+            let addition = session.store(candidates::promote(session.pool, verification.id, new)).await?;
+            return Ok((addition, warnings(verification)));
         }
         Decision::Reject(why) => invalid(why),
         Decision::GiveUp(why) => OperationError::NotNow(why),

@@ -25,16 +25,19 @@ const ANSWER_BYTES_MAX: u64 = 32 << 10;
 const BLANK_ANSWERS_MAX: usize = 20;
 /// Enough for an interpreter to find a syntax error. Without its arguments, a checker may never end.
 const START_MS: u32 = 2_000;
-/// These languages have no compiler. The judger checks the syntax of a program that fails.
-const SCRIPT_LANGUAGES: [&str; 3] = ["javascript", "pypy", "python"];
-/// The names by which their interpreters report a syntax error. Any other message is only a hint.
+/// The names by which interpreters report a syntax error. Any other message is only a hint.
 const SYNTAX_ERRORS: [&str; 3] = ["SyntaxError", "IndentationError", "TabError"];
+
+/// These languages have no compiler. The judger checks the syntax of a program that fails.
+pub fn is_script(language: &str) -> bool {
+    matches!(language, "javascript" | "pypy" | "python")
+}
 
 /// Plans the trials that only compile something.
 pub fn plan_compilation(version: &Version, plan: &mut Plan) {
     let definition = &version.definition;
     let is_compiled_anyway = definition.jury_programs().count() == 1
-        && plan.in_stage(Stage::EmptyOutput).any(|entry| !SCRIPT_LANGUAGES.contains(&entry.language.as_str()));
+        && plan.in_stage(Stage::EmptyOutput).any(|entry| !is_script(&entry.language));
     if !is_compiled_anyway {
         for (index, (role, jury)) in definition.jury_programs().enumerate() {
             let entry = Entry::new(Stage::Compile, index, role.as_str(), &jury.program.language);
@@ -75,8 +78,7 @@ pub fn compile_failure(version: &Version, entry: &Entry) -> Option<CompileFailur
     let verdict = ending.trial.verdict.filter(|_| entry.stage == Stage::Compile)?;
     let (program, jury) = version.definition.jury_programs().nth(entry.index)?;
     let message = ending.compile_message.as_deref().unwrap_or(verdict.as_str());
-    let is_script = SCRIPT_LANGUAGES.contains(&jury.program.language.as_str());
-    let has_syntax_error = is_script && SYNTAX_ERRORS.iter().any(|name| message.contains(name));
+    let has_syntax_error = is_script(&jury.program.language) && SYNTAX_ERRORS.iter().any(|name| message.contains(name));
     let has_failed = !verdict.is_eligible() || has_syntax_error;
     has_failed.then(|| CompileFailure { program, message: renamed(version, entry.index, message) })
 }

@@ -110,13 +110,13 @@ impl Entry {
         }
     }
 
-    /// The solution that it submits. With one, no missing declaration can hide a syntax error in a driver.
+    /// The solution that it submits. With one, no missing declaration can hide a syntax error in a compiled driver.
     pub fn solution<'a>(&self, definition: &'a Definition) -> Option<&'a Solution> {
         let is_model = |one: &&Solution| one.label == Label::Accepted && one.program.language == self.language;
         match self.stage {
             Stage::Measure | Stage::Solutions => definition.solutions.get(self.index),
-            Stage::Driver => definition.solutions.iter().find(is_model),
-            Stage::Compile | Stage::Answer | Stage::EmptyOutput => None,
+            Stage::Driver if !checker::is_script(&self.language) => definition.solutions.iter().find(is_model),
+            Stage::Compile | Stage::Driver | Stage::Answer | Stage::EmptyOutput => None,
         }
     }
 

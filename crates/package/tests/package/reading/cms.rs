@@ -106,8 +106,10 @@ fn the_score_mode_is_followed_or_rejected() {
         (with_mode("max_subtask"), json!({"score_mode": "max"}), ScoreMode::Max),
         (with_mode("max_tokened_last"), json!({"score_mode": "max"}), ScoreMode::Max),
     ] {
+        let is_chosen = files != FILES || options != json!({});
         let package = read_with(&files, options);
-        assert_eq!((package.details.score_mode, package.warnings), (expected, read(FILES).warnings));
+        assert_eq!(package.details.score_mode, expected);
+        assert_eq!(package.warnings.concat().contains("score_mode"), !is_chosen, "{:?}", package.warnings);
     }
     assert_refused(&with_mode("max_tokened_last"), json!({}), "score_mode max_tokened_last isn't supported");
 }

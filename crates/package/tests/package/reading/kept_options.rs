@@ -177,7 +177,9 @@ fn after_edit(files: &str, edited: &str, fields: &Value) -> Destination {
 fn a_new_case_hides_no_undone_setting() {
     let graded = include_str!("../../../../../fuzz/corpus/package/graders");
     let linked = "@data/secret/a/0.in -> ../../sample/1.in\n@data/secret/a/0.ans -> ../../sample/1.ans\n";
-    let of_case = |value| icpc(&format!("@data/secret/1.yaml\noutput_validator_args: [float_tolerance, {value}]"));
+    let other = cases("data/secret/3");
+    let of_case =
+        |value| icpc(&format!("{other}@data/secret/1.yaml\noutput_validator_args: [float_tolerance, {value}]\n"));
     for (files, edited, added, expected) in [
         (graded.to_owned(), graded.replace("g.py\n", "g.py\nfixed\n"), "data/secret/a/2", "changed grader"),
         (graded.to_owned(), format!("{graded}{linked}"), "data/secret/a/2", "changed group_cases"),
