@@ -80,7 +80,7 @@ async fn a_broken_checker_is_mended_and_verified() {
     dashboard.keep_picture("upload-warnings").await;
     confirm().await;
     let output = browser.until("document.querySelector('dialog samp')?.innerText").await;
-    assert!(output.as_str().unwrap().lines().any(|line| line.ends_with("|     return WRONG")), "{output}");
+    assert!(output.as_str().unwrap().lines().any(|line| line.starts_with("validate.cc:8:")), "{output}");
     check("upload-rejected").await;
     browser.press("dialog button").await;
     browser.run("document.querySelector('form[data-uploading] details').open = true").await;

@@ -18,7 +18,8 @@ use crate::harness::seed::TENANT;
 const OLD_KEY: &str = "old:0123456789abcdef0123456789abcdef";
 const NEW_KEY: &str = "new:fedcba9876543210fedcba9876543210";
 /// Accepts the answer in any base that Python knows.
-const VALIDATOR: &str = "import sys\nsys.exit(42 if int(input(), 0) == int(open(sys.argv[2]).read()) else 43)\n";
+const VALIDATOR: &str =
+    "import sys\nsys.exit(42 if int(sys.stdin.read() or '0', 0) == int(open(sys.argv[2]).read()) else 43)\n";
 
 fn builder() -> Builder {
     TestApp::builder().variable("JUDGE_RELAY_ADMIN_TENANT", TENANT).log("debug")

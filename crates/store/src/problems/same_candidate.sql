@@ -7,6 +7,6 @@ join problem_versions p on p.id = v.version_id
 where (p.tenant, p.problem_id) = ({variants_tenant}, {problem_id})
     and (p.definition, p.details) = ({definition}, {details})
     and v.is_checker_only = {is_checker_only}
-    and v.plan -> 'skips_programs' = {plan} -> 'skips_programs'
+    and v.plan -> 'skips_programs' = {plan}::jsonb -> 'skips_programs'
     and v.failure is null
     and coalesce(v.finished_at, clock_timestamp()) < v.deadline_at
