@@ -338,6 +338,11 @@ ProblemChangeSubject: TypeAlias = Literal[
 ]
 
 
+class ProblemChecks(TypedDict):
+    tried: NotRequired[bool | None]
+    verified: NotRequired[bool | None]
+
+
 class ProblemDetails(TypedDict):
     detail: str
     oldest_cursor: NotRequired[str | None]
@@ -910,7 +915,7 @@ class SubmissionList(TypedDict):
     search_incomplete: NotRequired[bool]
 
 
-class UploadedProblem(ProblemVersion):
+class UploadedProblem(ProblemVersion, ProblemChecks):
     changed: bool
     changed_files: NotRequired[list[ChangedFile]]
     changes: list[ProblemChange]

@@ -757,6 +757,10 @@ export interface components {
         ProblemChangeKind: "added" | "removed" | "changed";
         /** @enum {string} */
         ProblemChangeSubject: "name" | "time_limit_ms" | "time_limit_guessed" | "time_rule" | "time_factor" | "memory_limit_mib" | "output_limit_mib" | "policy" | "comparison" | "checker" | "interactor" | "interactor_file" | "manager" | "passes" | "case_arguments" | "grader" | "input_file" | "output_file" | "online_judge" | "eval" | "languages" | "included_file" | "submission_name" | "driver" | "include_in_runs" | "full_feedback" | "checker_points" | "score_mode" | "open" | "group_points" | "group_rule" | "group_cases" | "group_requires" | "group_order" | "case_order" | "test_data" | "case" | "input" | "answer" | "sample" | "icpc_format" | "solution" | "skipped_solution";
+        ProblemChecks: {
+            tried?: boolean | null;
+            verified?: boolean | null;
+        };
         ProblemDetails: {
             detail: string;
             oldest_cursor?: string | null;
@@ -1337,7 +1341,7 @@ export interface components {
             detail: string;
             event: components["schemas"]["Happened"];
         };
-        UploadedProblem: components["schemas"]["ProblemVersion"] & {
+        UploadedProblem: components["schemas"]["ProblemVersion"] & components["schemas"]["ProblemChecks"] & {
             changed: boolean;
             changed_files?: components["schemas"]["ChangedFile"][];
             changes: components["schemas"]["ProblemChange"][];
@@ -2601,6 +2605,9 @@ export interface operations {
                 include_in_runs?: boolean;
                 keep_options?: boolean;
                 dry_run?: boolean;
+                verify?: boolean;
+                skip_trial?: boolean;
+                timeout_seconds?: number;
                 tenant?: string;
             };
             header?: never;
