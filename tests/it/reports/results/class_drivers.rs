@@ -45,7 +45,7 @@ fn mixed(programs: &[(&str, &str)]) -> Vec<u8> {
 async fn a_driver_that_does_not_compile_gives_no_zeros(site: &TestApp<Processes>) {
     let driver = "#include <stdio.h>\n#include \"solution.c\"\nint main(void) { printf(\"%d\", twice(2)); }";
     let right = "int twice(int n) { return 2 * n; }";
-    let class = Class::new(site, &[("include/c/main.c", &driver.replace(';', ""))]).await;
+    let class = Class::new(site, &[("include/c/main.c", &driver.replace("(2)", "(two)"))]).await;
     let three = download("a.c", &[right; 3]);
     let report = class.grade(&three, "").await;
     assert_eq!(json!([report["complete"], column(&report, "grade")]), json!([false, [null, null, null]]));
@@ -77,7 +77,7 @@ async fn a_drivers_syntax_error_ends_the_wait(site: &TestApp<Processes>) {
 }
 
 async fn a_broken_driver_withholds_only_its_language(site: &TestApp<Processes>) {
-    let broken = C_DRIVER.replace("; /*", " /*");
+    let broken = C_DRIVER.replace("twice(n))", "twice(m))");
     let class = Class::new(site, &[(C_PATH, &broken), PYTHON_DRIVER, PYTHON_MODEL]).await;
     let download = mixed(&[("a.py", IN_PYTHON), ("a.c", IN_C), ("a.c", IN_C), ("a.c", &IN_C.replace("n;", "typo;"))]);
     let report = class.grade(&download, "").await;
