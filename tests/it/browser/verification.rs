@@ -97,7 +97,9 @@ async fn a_broken_checker_is_mended_and_verified() {
     browser.until("document.querySelector('.jury-source [data-line=\"8\"]')?.innerText.includes('return WRONG')").await;
 
     rows(database, "select enqueue_source('split', 'ann', 'python', 'print(1, 2)', 'early')").await;
-    until(database, "select count(*) > 0 from results where disposition = 'system_error'", "t").await;
+    let has_failed = "select count(*) > 0 from results r join submissions s on s.id = r.submission_id
+                      where r.disposition = 'system_error' and s.user_id = 'ann'";
+    until(database, has_failed, "t").await;
     dashboard.go("problems/split").await;
     browser.until_it_says("checker or interactor of problem split failed").await;
     browser.press(".jury-source summary").await;
