@@ -116,6 +116,7 @@ impl CaseRun<'_> {
             expected: self.expected()?,
             output: None,
             checker_output: jury.output.clone(),
+            lacks_ruling: ruling.is_missing,
         };
         if let Some(output) = copy.or(outcome.output.as_ref()) {
             let beginning = self.runner.sandbox.get(output, (FAILURE_EXCERPT_BYTES + LOOKAHEAD) as u64).await?;

@@ -1,10 +1,9 @@
 //! How a checker or manager with the convention of CMS rules.
 
-use judge_relay_judging::job::result::CheckerFailure;
 use judge_relay_judging::problem::credit::{Reported, Scale};
 
 use super::cut;
-use super::rulings::{MESSAGE_BYTES, Ruling, of_failed_jury, of_number};
+use super::rulings::{MESSAGE_BYTES, Ruling, of_failed_jury, of_number, of_reported_failure};
 use crate::sandbox::{End, Outcome};
 
 /// What follows this in a line is not for contestants.
@@ -29,7 +28,7 @@ pub fn ruling(end: End, output: &str, error_output: &str, scale: Scale) -> Rulin
     // A line that fills all that was kept may be only the beginning of a number.
     let first_line = output.lines().next().filter(|line| line.len() < MESSAGE_BYTES).unwrap_or_default();
     match (end, first_line.trim().parse()) {
-        _ if message.starts_with(OWN_FAILURE) => of_failed_jury(end, CheckerFailure::REPORTED),
+        _ if message.starts_with(OWN_FAILURE) => of_reported_failure(end),
         (End::Exited(0), Ok(number)) => of_number(Reported::CmsOutcome(number), scale, message),
         _ => of_failed_jury(end, "It must print a number from 0 to 1, and exit with 0."),
     }

@@ -39,6 +39,8 @@ pub struct Ruling {
     pub passes: Option<u32>,
     /// Set if a checker or interactor has failed.
     pub failed_jury: Option<Box<FailedJury>>,
+    /// The checker or interactor has exited with 0, but without a ruling.
+    pub is_missing: bool,
 }
 
 impl Ruling {
@@ -54,6 +56,7 @@ impl Ruling {
             next_pass: None,
             passes: None,
             failed_jury: None,
+            is_missing: false,
         }
     }
 }
@@ -211,7 +214,13 @@ pub fn of_number(reported: Reported, scale: Scale, message: &str) -> Ruling {
 
 /// For a checker or interactor that has not ruled. `rule` says what it must do, and may be empty.
 pub fn of_failed_jury(end: End, rule: &'static str) -> Ruling {
-    Ruling::new(kind_of_failure(end), format!("{JURY} {end}. {rule}").trim_end())
+    let ruling = Ruling::new(kind_of_failure(end), format!("{JURY} {end}. {rule}").trim_end());
+    Ruling { is_missing: end == End::Exited(OK), ..ruling }
+}
+
+/// For a checker or interactor that says that it has failed. Those of Hydro and the IOI still exit with 0.
+pub fn of_reported_failure(end: End) -> Ruling {
+    Ruling { is_missing: false, ..of_failed_jury(end, "It reports a failure of its own.") }
 }
 
 /// For a program of the problem that has ended so, without a result.

@@ -1,11 +1,11 @@
 //! How a checker or an interactor with testlib's convention rules.
 
-use judge_relay_judging::job::result::{CheckerFailure, Kind};
+use judge_relay_judging::job::result::Kind;
 use judge_relay_judging::problem::CheckerPoints;
 use judge_relay_judging::problem::credit::{Reported, Scale};
 use judge_relay_judging::problem::scoring::Points;
 
-use super::rulings::{Ruling, of_failed_jury, of_number};
+use super::rulings::{Ruling, of_failed_jury, of_number, of_reported_failure};
 use crate::sandbox::End;
 
 /// testlib's exit codes.
@@ -41,9 +41,7 @@ pub fn ruling(end: End, error_output: &str, message: String, scale: Scale) -> Ru
     let kind = match (code, rejection) {
         _ if error_output.contains(PARTIAL) && (code == OK || scale.expected.is_none()) => Kind::WrongAnswer,
         // Hydro goes by the message.
-        (OK, Some(line)) if is_hydro && line.starts_with("FAIL") => {
-            return of_failed_jury(end, CheckerFailure::REPORTED);
-        }
+        (OK, Some(line)) if is_hydro && line.starts_with("FAIL") => return of_reported_failure(end),
         (OK, Some(_)) if is_hydro => Kind::WrongAnswer,
         (OK, _) => Kind::Accepted,
         (WRONG_ANSWER, _) => Kind::WrongAnswer,

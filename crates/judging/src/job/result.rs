@@ -230,14 +230,6 @@ pub struct CheckerFailure {
 }
 
 impl CheckerFailure {
-    /// Ends the message about a checker that has reported its own failure, as the IOI's do with exit code 0.
-    pub const REPORTED: &str = "It reports a failure of its own.";
-
-    /// Whether the program has exited with 0 but neither accepted nor rejected, which isn't a crash.
-    pub fn lacks_ruling(&self) -> bool {
-        self.message.contains(" exited with code 0.") && !self.message.ends_with(Self::REPORTED)
-    }
-
     /// For a program whose source is wrong.
     pub fn of_source(program: ProblemProgram, message: String, compiler_message: String) -> CheckerFailure {
         let error_output = Excerpt { text: compiler_message, truncated: false };
@@ -264,6 +256,9 @@ pub struct FailedCheck {
     pub output: Option<Excerpt>,
     /// The beginning of a checker's standard output, or of an ICPC validator's `judgemessage.txt`.
     pub checker_output: Excerpt,
+    /// True if the program exited with 0 but neither accepted nor rejected the output. Left out otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_ruling: bool,
 }
 
 /// Part of a file. Null bytes and invalid UTF-8 appear as U+FFFD.

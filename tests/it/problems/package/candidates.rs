@@ -15,6 +15,7 @@ use crate::harness::engine::PATIENCE;
 use crate::harness::problems::zip_of;
 use crate::harness::wait::until_equal;
 
+const PATIENT: u16 = PATIENCE.as_secs() as u16;
 const OPEN: &str = "select count(*) from submissions where state = 'pending'";
 const VERSIONS: &str = "select count(*) from problem_versions where tenant = 'default'";
 const END_TRIAL: &str = "update verifications set finished_at = clock_timestamp(), revision = revision + 1";
@@ -47,7 +48,7 @@ async fn upload_with(
 }
 
 async fn upload(database: &TestDatabase, comment: &str) -> Outcome<UploadedProblem> {
-    upload_with(database, comment, Demands::TIMEOUT_SECONDS_MAX, Arc::default(), pending()).await
+    upload_with(database, comment, PATIENT, Arc::default(), pending()).await
 }
 
 /// The problem has one version, from before a judger was running.
@@ -111,14 +112,15 @@ async fn a_waiting_upload_holds_no_slot_and_can_be_resumed() {
         until_waiting(&database).await;
         assert_eq!(Arc::strong_count(&slot), 1);
     };
-    let stopped = upload_with(&database, "second", Demands::TIMEOUT_SECONDS_MAX, Arc::clone(&slot), stop).await;
+    let stopped = upload_with(&database, "second", PATIENT, Arc::clone(&slot), stop).await;
     assert!(matches!(stopped, Err(OperationError::TrialUnfinished(_))), "{stopped:?}");
     let late = upload_with(&database, "second", 0, Arc::default(), pending()).await;
     assert!(matches!(late, Err(OperationError::TrialUnfinished(_))), "{late:?}");
     database.execute(END_TRIAL).await;
     assert_eq!(database.row(VERSIONS).await, "1");
 
-    assert_eq!(upload(&database, "second").await.unwrap().current.version, 2);
+    let resumed = upload_with(&database, "second", 0, Arc::default(), pending()).await;
+    assert_eq!(resumed.unwrap().current.version, 2);
     assert_eq!(database.row("select count(*) from submissions").await, "1");
 }
 

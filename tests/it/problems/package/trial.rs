@@ -70,6 +70,11 @@ async fn checkers_in_python(service: &TestApp<Processes>) {
         assert!(uploaded["warnings"].to_string().contains(warning) && uploaded["tried"] == true, "{uploaded:#}");
     }
 
+    let reports_failure = "print(0)\nprint('Judge Failure' if output else 'wrong', file=sys.stderr)";
+    let files = format!("@c.py\nimport sys\noutput = open(sys.argv[3]).read()\n{reports_failure}\n");
+    let uploaded = put(service, "cms", &files, "checker=c.py&convention=cms").await.json_with(201);
+    assert!(uploaded["warnings"].to_string().contains("a failure of its own"), "{uploaded:#}");
+
     put_checker(service, "py", "print(", "skip_trial=true").await.json_with(201);
     assert_eq!(state(service, "py").await, json!([5, false, null]));
     let restored = service.act(ADMIN_TOKEN, "/v1/admin/problems/py/versions/4:restore", &Value::Null).await;

@@ -61,6 +61,15 @@ enum Decision {
     Postpone,
 }
 
+/// What matters if a trial hasn't finished.
+#[derive(Clone, Copy, Default)]
+struct Situation {
+    /// The problem doesn't exist yet, so there's no better version to keep.
+    is_first: bool,
+    /// An upload works without a judge, also if that has stopped just now.
+    lacks_judge: bool,
+}
+
 /// Whether the newest verification ran the solutions as submissions are run: with the version's limit, and in CPython.
 pub async fn was_verified_as_it_is(session: Session<'_>, version: &Version) -> Outcome<bool> {
     let newest = super::newest(session, version.id, false).await?;
@@ -96,7 +105,7 @@ pub async fn wait(session: Session<'_>, id: Uuid, demands: Demands) -> Outcome<V
         let (verification, room) = super::read_with_room(session, id).await?;
         let is_late = began.elapsed() >= demands.timeout();
         let is_over = is_late || matches!(room, Some(Room::LanePaused)) || !is_judge_running(session).await?;
-        Ok((is_over || decide(&verification, false) != Decision::Postpone).then_some(verification))
+        Ok((is_over || decide(&verification, Situation::default()) != Decision::Postpone).then_some(verification))
     };
     match until(poll, async || ()).await {
         Err(OperationError::NotFound(_)) => Err(overtaken()),
@@ -111,16 +120,16 @@ pub async fn conclude(
     new: NewVersion<'_>,
     is_first: bool,
 ) -> Outcome<(Addition, Vec<String>)> {
-    let error = match decide(&verification, is_first) {
-        Decision::Postpone if !verification.checker_only || is_judge_running(session).await? => {
+    let situation = Situation { is_first, lacks_judge: !is_judge_running(session).await? };
+    let error = match decide(&verification, situation) {
+        Decision::Postpone => {
             let reasons = verification.reason_for_wait.iter().flat_map(|reason| [" (", reason.as_str(), ")"]);
             return Err(OperationError::TrialUnfinished(format!(
                 "the trial of this upload hasn't finished{}, so the problem is unchanged; repeat the upload to resume it",
                 String::from_iter(reasons)
             )));
         }
-        // An upload works without a judger, also if that has stopped just now.
-        Decision::Promote | Decision::Postpone => {
+        Decision::Promote => {
             let addition = session.store(candidates::promote(session.pool, verification.id, new)).await?;
             return Ok((addition, warnings(verification)));
         }
@@ -131,7 +140,7 @@ pub async fn conclude(
     Err(error)
 }
 
-fn decide(verification: &Verification, is_first: bool) -> Decision {
+fn decide(verification: &Verification, Situation { is_first, lacks_judge }: Situation) -> Decision {
     let Verification { checker_only, finished, passed, solutions, waiting, faults, failure, .. } = verification;
     let rejection = |lines: Vec<String>| {
         let outcome = if is_first { "The problem wasn't created." } else { "The current version stays in use." };
@@ -145,8 +154,7 @@ fn decide(verification: &Verification, is_first: bool) -> Decision {
     } else if let Some(why) = failure {
         Decision::GiveUp(format!("the trial of this upload ended early, because {why}; upload it again"))
     } else if *checker_only {
-        // A problem that doesn't exist yet has no better version to keep.
-        if *finished || is_first { Decision::Promote } else { Decision::Postpone }
+        if *finished || is_first || lacks_judge { Decision::Promote } else { Decision::Postpone }
     } else if !has_model {
         rejection([NOTHING_TO_VERIFY.to_owned()].into_iter().chain(skipped(verification)).collect())
     } else if !finished {
@@ -206,22 +214,28 @@ mod tests {
     use super::*;
     use crate::problems::verify::WaitingSolution;
 
+    const USUAL: Situation = Situation { is_first: false, lacks_judge: false };
+    const FIRST: Situation = Situation { is_first: true, ..USUAL };
+    const WITHOUT_JUDGE: Situation = Situation { lacks_judge: true, ..USUAL };
+
     #[test]
-    fn only_a_first_upload_without_verify_goes_live_unfinished() {
+    fn an_unfinished_trial_only_goes_live_if_waiting_is_pointless() {
         let trial = Verification { checker_only: true, ..Verification::default() };
-        assert_eq!(decide(&trial, true), Decision::Promote);
-        assert_eq!(decide(&trial, false), Decision::Postpone);
+        assert_eq!(decide(&trial, FIRST), Decision::Promote);
+        assert_eq!(decide(&trial, WITHOUT_JUDGE), Decision::Promote);
+        assert_eq!(decide(&trial, USUAL), Decision::Postpone);
 
         let solution = WaitingSolution { path: "a.c".to_owned(), language: "c".to_owned(), expected: Label::Accepted };
         let verification = Verification { waiting: vec![solution], ..Verification::default() };
-        assert_eq!(decide(&verification, true), Decision::Postpone);
+        assert_eq!(decide(&verification, FIRST), Decision::Postpone);
+        assert_eq!(decide(&verification, WITHOUT_JUDGE), Decision::Postpone);
     }
 
     #[test]
     fn wrong_solutions_alone_verify_nothing() {
         let wrong = WaitingSolution { path: "a.c".to_owned(), language: "c".to_owned(), expected: Label::WrongAnswer };
         let verification = Verification { waiting: vec![wrong], ..Verification::default() };
-        assert!(matches!(decide(&verification, false), Decision::Reject(why) if why.starts_with(NOTHING_TO_VERIFY)));
+        assert!(matches!(decide(&verification, USUAL), Decision::Reject(why) if why.starts_with(NOTHING_TO_VERIFY)));
     }
 
     #[test]
@@ -235,6 +249,6 @@ mod tests {
     #[test]
     fn a_fault_rejects_even_a_late_first_upload() {
         let trial = Verification { checker_only: true, faults: vec!["a typo".to_owned()], ..Verification::default() };
-        assert!(matches!(decide(&trial, true), Decision::Reject(why) if why.starts_with("a typo\n")));
+        assert!(matches!(decide(&trial, FIRST), Decision::Reject(why) if why.starts_with("a typo\n")));
     }
 }

@@ -8,6 +8,7 @@ use judge_relay_judging::problem::stored::{LanguageOptions, StoredRequest};
 use judge_relay_judging::problem::{Definition, Label, SkippedSolution, Solution, TimeRule};
 use judge_relay_judging::site_languages::SiteLanguages;
 use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::heng::request::of_problem::source_room;
 use judge_relay_store::delivery::controller;
 use judge_relay_store::problems::verifications::VerificationRow;
@@ -41,6 +42,9 @@ pub struct Plan {
     /// The uploader has asked not to try the problem's own programs. Only an upload that asks the same resumes this.
     #[serde(default)]
     pub skips_programs: bool,
+    /// See [`Requester::Grading`].
+    #[serde(default)]
+    pub is_for_grading: bool,
     /// No case was found in which an empty output is obviously wrong.
     #[serde(default)]
     pub has_blank_answers: bool,
@@ -206,23 +210,15 @@ impl Plan {
         self.entries.iter().filter(move |entry| entry.stage == stage)
     }
 
-    /// Drops the programs that have no verdict and can't get one, because the judger lacks their language.
+    /// Drops the programs that have no verdict and can't get one, because the judge lacks their language.
     pub async fn skip_missing_languages(&mut self, session: Session<'_>) -> Outcome<()> {
         let report = session.store(controller::report(session.pool)).await?.unwrap_or_default();
-        let sandboxes = report.sandboxes.clone().unwrap_or_default();
-        let offered = LanguageNames::of(report);
-        // A language that's still being tested is in neither list.
-        let is_missing = |language: &String| {
-            let mut failed = sandboxes.iter().flat_map(|sandbox| &sandbox.failed_languages);
-            let works = sandboxes.iter().any(|sandbox| sandbox.languages.contains(language));
-            offered.flaw(language).is_some() || (!works && failed.any(|failure| failure.language == *language))
-        };
         let is_hopeless = |entry: &mut Entry| {
             let has_verdict = entry.ending.as_ref().is_some_and(|ending| ending.trial.verdict.is_some());
-            !has_verdict && entry.open_trial().is_none() && is_missing(&entry.language)
+            !has_verdict && entry.open_trial().is_none() && is_missing(&entry.language, &report, self.is_for_grading)
         };
         for entry in self.entries.extract_if(.., is_hopeless) {
-            let reason = lacks_language(&entry.language);
+            let reason = format!("no sandbox has the language {}", entry.language);
             let warning = format!("{} was not tried: {reason}", entry.subject());
             if entry.stage.judges_solutions() {
                 self.skipped.push(SkippedSolution { path: entry.path, reason });
@@ -246,6 +242,7 @@ impl Plan {
         let works =
             |language: &str| sandboxes.iter().flat_map(|sandbox| &sandbox.languages).any(|name| name == language);
         let room = if is_judger { SOURCE_BYTES_MAX } else { source_room(&version.definition) };
+        self.is_for_grading = requester == Requester::Grading;
         self.skipped.clone_from(&version.definition.skipped_solutions);
         for (index, solution) in version.definition.solutions.iter().enumerate() {
             let program = &solution.program;
@@ -263,18 +260,12 @@ impl Plan {
             let request = entry.request(version.id, source);
             let bytes = if is_judger { request.source.len() } else { request.source_bytes() };
             let path = solution.path.clone();
-            let is_optional = BuiltInLanguage::named(language).is_some_and(|built_in| built_in.is_optional);
-            let is_for_grading = requester == Requester::Grading;
-            // Without a judger's report, only the usual languages can be expected. A class can't wait for a repair.
-            let must_work = if sandboxes.is_empty() { is_optional } else { is_for_grading };
             if !self.site.is_taken(&version.definition, language) {
                 self.skipped.push(SkippedSolution { path, reason: format!("the problem does not take {language}") });
             } else if bytes > room {
                 let reason = format!("a request for this problem has room for only {room} bytes of source");
                 self.skipped.push(SkippedSolution { path, reason });
-            } else if must_work && !works(language) {
-                self.skipped.push(SkippedSolution { path, reason: lacks_language(language) });
-            } else if is_for_grading && entry.label != Label::Accepted {
+            } else if self.is_for_grading && entry.label != Label::Accepted {
                 self.skipped.push(SkippedSolution { path, reason: NOT_A_MODEL.to_owned() });
             } else {
                 self.entries.push(entry);
@@ -284,6 +275,14 @@ impl Plan {
     }
 }
 
-fn lacks_language(language: &str) -> String {
-    format!("no sandbox has the language {language}")
+/// A language that's still being tested isn't missing, unless a class is waiting.
+fn is_missing(language: &str, report: &SystemStatus, is_for_grading: bool) -> bool {
+    let sandboxes = report.sandboxes.as_deref().unwrap_or_default();
+    if sandboxes.is_empty() {
+        // Only a judger reports its languages.
+        return BuiltInLanguage::named(language).is_some_and(|built_in| built_in.is_optional);
+    }
+    let works = sandboxes.iter().flat_map(|sandbox| &sandbox.languages).any(|name| name == language);
+    let has_failed = sandboxes.iter().flat_map(|sandbox| &sandbox.failed_languages).any(|one| one.language == language);
+    !works && (is_for_grading || has_failed || LanguageNames::of(report.clone()).flaw(language).is_some())
 }

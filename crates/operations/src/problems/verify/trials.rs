@@ -166,7 +166,7 @@ impl Ending {
             submission_id: id,
         };
         let failure = failure.filter(|_| verdict.is_none()).and_then(|one| CheckerFailure::read(&one.details?));
-        let lacks_ruling = failure.as_ref().is_some_and(CheckerFailure::lacks_ruling);
+        let lacks_ruling = failure.as_ref().and_then(|one| one.case.as_ref()).is_some_and(|case| case.lacks_ruling);
         // A grader's failure never has a case.
         let uncompiled = failure.filter(|one| one.case.is_none() && one.program != ProblemProgram::Grader);
         let compile_message = match &uncompiled {
