@@ -113,6 +113,7 @@ class FailedCheck(TypedDict):
     checker_output: Excerpt
     expected: NotRequired[Excerpt | None]
     input: Excerpt
+    lacks_ruling: NotRequired[bool]
     name: str
     number: int
     output: NotRequired[Excerpt | None]

@@ -536,6 +536,7 @@ export interface components {
             checker_output: components["schemas"]["Excerpt"];
             expected?: components["schemas"]["Excerpt"] | null;
             input: components["schemas"]["Excerpt"];
+            lacks_ruling?: boolean;
             name: string;
             number: number;
             output?: components["schemas"]["Excerpt"] | null;

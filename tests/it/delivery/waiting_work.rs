@@ -174,7 +174,7 @@ async fn a_fault_stops_no_other_verification() {
              from submissions";
         database.execute(verify).await;
         report_faults(relay, &[job], 0).await;
-        assert_eq!(Room::read(&database.pool, "rejudge").await.unwrap().free_slots(), free_slots, "{lacked}");
+        assert_eq!(Room::read(&database.pool, "rejudge", false).await.unwrap().free_slots(), free_slots, "{lacked}");
     }
 }
 
@@ -198,7 +198,7 @@ async fn waiting_trials_bound_their_verification() {
     let job = json!({"id": attempt.judge_id.0, "state": "blocked", "missing": Missing::named("java")});
     report_faults(relay, &[job], 0).await;
 
-    assert_eq!(Room::read(pool, "rejudge").await.unwrap().free_slots(), 1);
+    assert_eq!(Room::read(pool, "rejudge", false).await.unwrap().free_slots(), 1);
     verify::advance(session, id).await.unwrap();
     assert_eq!(database.rows("select id from submissions").await, [trial.0.to_string()]);
 }

@@ -34,6 +34,7 @@ row! {
 }
 
 /// Whether further trials may be submitted to a lane. All verifications share the judge's slots but one.
+/// The few short jobs that only try a problem's own programs don't wait for solutions, which can take minutes.
 pub enum Room {
     Free(usize),
     TakenBy(Vec<OpenTrial>),
@@ -41,24 +42,28 @@ pub enum Room {
 }
 
 impl Room {
-    pub async fn read(pool: &Pool, lane: &str) -> StoreResult<Room> {
-        Room::read_in(&mut *pool.get().await?, lane).await
+    pub async fn read(pool: &Pool, lane: &str, is_checker_only: bool) -> StoreResult<Room> {
+        Room::read_in(&mut *pool.get().await?, lane, is_checker_only).await
     }
 
     /// No other transaction can take the room until this one ends.
-    pub(super) async fn lock(connection: &mut AsyncPgConnection, lane: &str) -> StoreResult<Room> {
+    pub(super) async fn lock(
+        connection: &mut AsyncPgConnection,
+        lane: &str,
+        is_checker_only: bool,
+    ) -> StoreResult<Room> {
         sql!("select pg_advisory_xact_lock(hashtextextended('judge-relay trials', 0))").execute(connection).await?;
-        Room::read_in(connection, lane).await
+        Room::read_in(connection, lane, is_checker_only).await
     }
 
-    async fn read_in(connection: &mut AsyncPgConnection, lane: &str) -> StoreResult<Room> {
+    async fn read_in(connection: &mut AsyncPgConnection, lane: &str, is_checker_only: bool) -> StoreResult<Room> {
         let statement = sql!("select exists (select from lanes where name = {lane} and paused)", lane);
         let is_paused: bool = statement.get_result(connection).await?;
         if is_paused {
             return Ok(Room::LanePaused);
         }
         let slots = controller::report_in(connection).await?.unwrap_or_default().slots_for_verifications();
-        let mut open: Vec<OpenTrial> = sql_file!("open_trials.sql").load(connection).await?;
+        let mut open: Vec<OpenTrial> = sql_file!("open_trials.sql", is_checker_only).load(connection).await?;
         // A trial that waits for a repair takes no slot, and must not stop the verification of other problems.
         let ids: Vec<Uuid> = open.iter().map(|trial| trial.id).collect();
         let current = faults::read(connection).await?;

@@ -192,7 +192,7 @@ pub async fn save(pool: &Pool, read: &VerificationRow, version: &Version, step: 
             // An overdue verification cancels its new trials at once, so they need no room.
             if let [trial, ..] = &submitted[..]
                 && !read.is_overdue
-                && Room::lock(connection, &trial.lane).await?.free_slots() < submitted.len()
+                && Room::lock(connection, &trial.lane, read.is_checker_only).await?.free_slots() < submitted.len()
             {
                 return Ok(());
             }

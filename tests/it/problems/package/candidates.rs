@@ -7,12 +7,12 @@ use std::sync::Arc;
 use judge_relay_judging::problem::UploadOptions;
 use judge_relay_operations::problems::manage::{self, SetLimits};
 use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem};
-use judge_relay_operations::problems::verify::{self, Demands};
+use judge_relay_operations::problems::verify::{self, Demands, StartVerification};
 use judge_relay_operations::{OperationError, Outcome, Session};
 
 use crate::harness::database::TestDatabase;
 use crate::harness::engine::PATIENCE;
-use crate::harness::problems::zip_of;
+use crate::harness::problems::{upload_zip, zip_of};
 use crate::harness::wait::until_equal;
 
 const PATIENT: u16 = PATIENCE.as_secs() as u16;
@@ -125,16 +125,29 @@ async fn a_waiting_upload_holds_no_slot_and_can_be_resumed() {
 }
 
 #[tokio::test]
-async fn an_upload_goes_live_when_its_judger_is_gone() {
+async fn an_upload_goes_live_if_its_judger_is_gone_at_the_deadline() {
     let database = with_problem().await;
-    let stop_judger = async {
-        until_waiting(&database).await;
-        database.execute("update controller_reports set report = report - 'judgers'").await;
-    };
-    let (uploaded, ()) = tokio::join!(upload(&database, "second"), stop_judger);
-    let uploaded = uploaded.unwrap();
+    let stop_judger = "create function stop_judger() returns trigger language plpgsql as
+        $$ begin update controller_reports set report = report - 'judgers'; return null; end $$;
+        create trigger stop_judger after insert on verifications execute function stop_judger()";
+    database.execute(stop_judger).await;
+    let uploaded = upload_with(&database, "second", 0, Arc::default(), pending()).await.unwrap();
     assert_eq!(uploaded.current.version, 2);
     assert_eq!(uploaded.checks.tried, Some(false));
+}
+
+#[tokio::test]
+async fn a_trial_does_not_wait_for_another_tenants_solutions() {
+    let database = with_problem().await;
+    let zip = zip_of(&[("1.in", ""), ("1.out", ""), ("submissions/accepted/a.py", "")]);
+    upload_zip(&database.pool, "other", "p", &zip, UploadOptions::default()).await.unwrap();
+    let other = Session { tenant: "other", ..session(&database) };
+    let id = verify::start(other, "p", StartVerification::default().into()).await.unwrap().id;
+    verify::advance(other, id).await.unwrap();
+    assert_eq!(database.row(OPEN).await, "1");
+
+    upload_with(&database, "second", 0, Arc::default(), pending()).await.unwrap_err();
+    assert_eq!(database.row(OPEN).await, "2");
 }
 
 #[tokio::test]

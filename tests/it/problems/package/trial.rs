@@ -42,6 +42,7 @@ async fn only_what_would_misjudge_is_rejected() {
     checkers_in_python(&service).await;
     a_checker_in_c(&service).await;
     drivers(&service).await;
+    a_driver_that_does_not_fit(&service).await;
     a_missing_language(&service).await;
     solutions(&service).await;
     let notices = service.read("/v1/status", ADMIN_TOKEN).await["problems"].to_string();
@@ -109,6 +110,12 @@ async fn drivers(service: &TestApp<Processes>) {
     }
 }
 
+async fn a_driver_that_does_not_fit(service: &TestApp<Processes>) {
+    let files = "@include/c/main.c\nint main() { return two; }\n@submissions/accepted/a.c\nint one;\n";
+    let uploaded = put(service, "unfit", files, "").await.json_with(201);
+    assert!(uploaded["warnings"].to_string().contains("a.c does not compile with its driver"), "{uploaded:#}");
+}
+
 async fn a_missing_language(service: &TestApp<Processes>) {
     let uploaded = put(service, "rust", "@k.rs\nfn main() {}\n", "checker=k.rs").await.json_with(201);
     assert_eq!(uploaded["tried"], false);
@@ -117,8 +124,11 @@ async fn a_missing_language(service: &TestApp<Processes>) {
     let java = "@submissions/accepted/A.java\nclass A { public static void main(String[] words) {} }\n";
     assert_rejected(&put(service, "java", java, "verify=true").await, "no sandbox has the language java");
     let both = format!("{java}@submissions/accepted/a.py\nprint(7)\n");
-    let uploaded = put(service, "java", &both, "verify=true").await.json_with(201);
-    assert!(uploaded["warnings"].to_string().contains("A.java was skipped"), "{uploaded:#}");
+    // A verification that has skipped something doesn't spare the next upload its own.
+    for status in [201, 200] {
+        let uploaded = put(service, "java", &both, "verify=true").await.json_with(status);
+        assert!(uploaded["warnings"].to_string().contains("A.java was skipped"), "{uploaded:#}");
+    }
 }
 
 async fn solutions(service: &TestApp<Processes>) {

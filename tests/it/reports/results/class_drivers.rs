@@ -27,6 +27,7 @@ async fn a_driver_is_checked_in_its_language() {
         &[
             &a_driver_that_does_not_compile_gives_no_zeros,
             &a_drivers_syntax_error_ends_the_wait,
+            &a_syntax_error_in_a_c_driver_gives_no_grade,
             &a_broken_driver_withholds_only_its_language,
             &feedback_has_the_exception_without_the_drivers_lines,
             &a_wrong_signature_breaks_a_verified_driver,
@@ -74,6 +75,17 @@ async fn a_drivers_syntax_error_ends_the_wait(site: &TestApp<Processes>) {
     let report = class.grade(&download, "").await;
     assert_eq!(json!([report["outdated"], report["problem_warnings"]]), json!([true, []]));
     assert_eq!(column(&class.grade(&download, "rejudge=true").await, "grade"), json!([10.0, 10.0]));
+}
+
+async fn a_syntax_error_in_a_c_driver_gives_no_grade(site: &TestApp<Processes>) {
+    let class = Class::new(site, &[(C_PATH, &C_DRIVER.replace("; /*", " /*"))]).await;
+    let download = download("a.c", &[IN_C]);
+    let report = class.grade(&download, "").await;
+    assert_eq!(json!([report["complete"], column(&report, "grade")]), json!([false, [null]]));
+    assert!(report["problem_warnings"][0]["details"].as_str().unwrap().contains("main.c:3"), "{report}");
+
+    class.upload(&[(C_PATH, C_DRIVER)]).await;
+    assert_eq!(column(&class.grade(&download, "rejudge=true").await, "grade"), json!([10.0]));
 }
 
 async fn a_broken_driver_withholds_only_its_language(site: &TestApp<Processes>) {

@@ -66,14 +66,22 @@ enum Decision {
 struct Situation {
     /// The problem doesn't exist yet, so there's no better version to keep.
     is_first: bool,
-    /// An upload works without a judge, also if that has stopped just now.
+    /// An upload works without a judge. One that only restarts has had until the deadline to return.
     lacks_judge: bool,
 }
 
-/// Whether the newest verification ran the solutions as submissions are run: with the version's limit, and in CPython.
+/// Whether the newest verification judged what an upload's would: all solutions, with the version's limit, in CPython.
 pub async fn was_verified_as_it_is(session: Session<'_>, version: &Version) -> Outcome<bool> {
-    let newest = super::newest(session, version.id, false).await?;
-    Ok(newest.is_some_and(|one| !one.derives_time_limit && one.solutions.iter().all(|trial| trial.language != "pypy")))
+    let Some(newest) = super::newest(session, version.id, false).await? else { return Ok(false) };
+    Ok(has_model(&newest)
+        && newest.skipped == version.definition.skipped_solutions
+        && !newest.derives_time_limit
+        && newest.solutions.iter().all(|trial| trial.language != "pypy"))
+}
+
+fn has_model(Verification { solutions, waiting, .. }: &Verification) -> bool {
+    let mut labels = solutions.iter().map(|trial| trial.expected).chain(waiting.iter().map(|one| one.expected));
+    labels.any(|label| matches!(label, Label::Accepted | Label::PartiallyAccepted))
 }
 
 /// Stores the candidate, and starts or resumes its verification. `version` has the number that it would get.
@@ -104,7 +112,7 @@ pub async fn wait(session: Session<'_>, id: Uuid, demands: Demands) -> Outcome<V
         super::advance(session, id).await?;
         let (verification, room) = super::read_with_room(session, id).await?;
         let is_late = began.elapsed() >= demands.timeout();
-        let is_over = is_late || matches!(room, Some(Room::LanePaused)) || !is_judge_running(session).await?;
+        let is_over = is_late || matches!(room, Some(Room::LanePaused));
         Ok((is_over || decide(&verification, Situation::default()) != Decision::Postpone).then_some(verification))
     };
     match until(poll, async || ()).await {
@@ -141,21 +149,19 @@ pub async fn conclude(
 }
 
 fn decide(verification: &Verification, Situation { is_first, lacks_judge }: Situation) -> Decision {
-    let Verification { checker_only, finished, passed, solutions, waiting, faults, failure, .. } = verification;
+    let Verification { checker_only, finished, passed, faults, failure, .. } = verification;
     let rejection = |lines: Vec<String>| {
         let outcome = if is_first { "The problem wasn't created." } else { "The current version stays in use." };
         let advice = if faults.is_empty() { outcome.to_owned() } else { format!("{outcome} {SKIP}") };
         Decision::Reject(format!("{}\n{advice}", lines.join("\n")))
     };
-    let mut labels = solutions.iter().map(|trial| trial.expected).chain(waiting.iter().map(|one| one.expected));
-    let has_model = labels.any(|label| matches!(label, Label::Accepted | Label::PartiallyAccepted));
     if !faults.is_empty() {
         rejection(faults.clone())
-    } else if let Some(why) = failure {
+    } else if let Some(why) = failure.as_ref().filter(|_| !passed) {
         Decision::GiveUp(format!("the trial of this upload ended early, because {why}; upload it again"))
     } else if *checker_only {
         if *finished || is_first || lacks_judge { Decision::Promote } else { Decision::Postpone }
-    } else if !has_model {
+    } else if !has_model(verification) {
         rejection([NOTHING_TO_VERIFY.to_owned()].into_iter().chain(skipped(verification)).collect())
     } else if !finished {
         Decision::Postpone

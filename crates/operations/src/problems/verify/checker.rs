@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use judge_relay_judging::languages::extension_of;
 use judge_relay_judging::problem::{
-    Convention, Definition, Judging, JuryProgram, Limits, MEMORY_MIB, NamedFiles, Policy, TIME_MS,
+    Convention, Definition, Judging, JuryProgram, Limits, MEMORY_MIB, NamedFiles, Policy, Solution, TIME_MS,
 };
 use judge_relay_protocol::Verdict;
 use judge_relay_store::problems::Version;
@@ -83,10 +83,16 @@ pub fn compile_failure(version: &Version, entry: &Entry) -> Option<CompileFailur
     has_failed.then(|| CompileFailure { program, message: renamed(version, entry.index, message) })
 }
 
-/// Why a trial that only compiles something has found nothing out.
-pub fn warning_of_compilation(entry: &Entry, ending: &Ending) -> Option<String> {
-    let why = ending.trial.message.as_deref().unwrap_or_default();
-    ending.trial.verdict.is_none().then(|| format!("{} was not tried: {why}", entry.subject()))
+/// For a trial that only compiles something. If a model solution doesn't fit its driver, either of them may be wrong.
+pub fn warning_of_compilation(definition: &Definition, entry: &Entry, trial: &Trial) -> Option<String> {
+    let why = trial.message.as_deref().unwrap_or_default().trim_end();
+    match (trial.verdict, entry.solution(definition)) {
+        (None, _) => Some(format!("{} was not tried: {why}", entry.subject())),
+        (Some(verdict), Some(Solution { path, .. })) if !verdict.is_eligible() => {
+            Some(format!("the model solution {path} does not compile with its driver; correct one of them: {why}"))
+        }
+        (Some(_), _) => None,
+    }
 }
 
 /// A message of the version's checker or interactor with the author's name for its file, unless it has both.

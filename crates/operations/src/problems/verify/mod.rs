@@ -118,7 +118,7 @@ async fn read_with_room(session: Session<'_>, id: Uuid) -> Outcome<(Verification
     if row.is_finished || plan.entries.iter().any(|entry| entry.open_trial().is_some()) {
         return Ok((verification, None));
     }
-    let room = session.store(Room::read(session.pool, &plan.lane)).await?;
+    let room = session.store(Room::read(session.pool, &plan.lane, row.is_checker_only)).await?;
     verification.reason_for_wait = reason_for_wait(&room, session.tenant, &plan.lane);
     Ok((verification, Some(room)))
 }

@@ -125,7 +125,7 @@ impl Verification {
                 (_, Some(ending)) if ending.uncompiled.is_some() => {}
                 (_, Some(_)) if let Some(fault) = checker::fault(entry) => self.warnings.push(fault),
                 (Stage::Compile | Stage::Driver, Some(ending)) => {
-                    self.warnings.extend(checker::warning_of_compilation(entry, ending));
+                    self.warnings.extend(checker::warning_of_compilation(&version.definition, entry, &ending.trial));
                 }
                 (Stage::Answer, Some(ending)) => self.warnings.extend(checker::warning_of_answer(ending)),
                 (Stage::EmptyOutput, Some(ending)) => {

@@ -125,7 +125,7 @@ async fn next_trials(
     let is_waiting = |entry: &Entry| entry.stage == stage && entry.submission.is_none();
     let mut count = plan.entries.iter().filter(|entry| is_waiting(entry)).count();
     if count > 0 && !row.is_overdue {
-        count = count.min(session.store(Room::read(session.pool, &plan.lane)).await?.free_slots());
+        count = count.min(session.store(Room::read(session.pool, &plan.lane, row.is_checker_only)).await?.free_slots());
         // Trials that wait for a repair leave their room to other verifications, but not to this one.
         let slots =
             session.store(controller::report(session.pool)).await?.unwrap_or_default().slots_for_verifications();
