@@ -204,7 +204,9 @@ async fn a_process_whose_every_other_pass_waits_for_locks_is_still_heard_of_with
     let observer = connect(service.database_url()).await;
     let since = rows(&observer, "select started_at from instances").await;
     let held = holder.transaction().await.unwrap();
-    let tables = "lock table submissions, outbox_events, judge_attempts, lanes in access exclusive mode";
+    // The service's statements lock these tables in several orders. In a deadlock, they must be the ones that give up.
+    let tables = "set local deadlock_timeout = '1h';
+                  lock table submissions, outbox_events, judge_attempts, lanes in access exclusive mode";
     held.batch_execute(tables).await.unwrap();
     let waiting = "select count(*) >= 3 from pg_stat_activity
                    where datname = current_database() and application_name = 'judge-relay engine' and wait_event_type = 'Lock'";

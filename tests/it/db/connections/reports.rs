@@ -82,7 +82,7 @@ async fn reports_take_turns_and_the_surplus_is_refused() {
     let scene = api().await;
     let session = scene.session(ADMIN).await;
     let holder = connect(scene.database_url()).await;
-    rows(&holder, "begin; lock table submissions, submission_counts").await;
+    rows(&holder, "begin; set local deadlock_timeout = '1h'; lock table submissions, submission_counts").await;
 
     // Two requests of a path may get a turn: the first table ends at its time limit.
     // Their filters differ, because readers of the same Results page would share one turn.
