@@ -85,7 +85,6 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
             "crates/commands/src/health.rs",
             "crates/commands/src/up/disposable.rs",
             "crates/stack/src/probe.rs",
-            "crates/operations/src/common/api_client.rs",
         ],
         "the controller is called in one place",
     ),

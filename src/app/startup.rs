@@ -195,7 +195,8 @@ async fn migrated(engine: &Engine, registry: &Registry) -> Result<ReadyConnectio
         return Err(NotYet::never(why));
     }
     if !engine.config.migrate_at_start {
-        return Err(NotYet::migrating("the database is not migrated; run `judge-relay migrate`"));
+        let why = "the database is not migrated; someone with access to it has to run `judge-relay migrate`";
+        return Err(NotYet::migrating(why));
     }
     NotYet::migrating("the database is being migrated").hold(engine, registry);
     match migrations::apply(connector, session, migrations::ALL).await.map_err(NotYet::failed_migration) {

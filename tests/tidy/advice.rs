@@ -1,4 +1,4 @@
-//! Every command that a message advises passes a shell and the program's parser.
+//! Every command that a message advises passes a shell and the program's parser, and its reader knows who can run it.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -11,7 +11,7 @@ use super::translations::with_plain_placeholders;
 use super::{PRODUCT, assert_none, code, files, sources};
 
 /// Messages use these as the name of a command, and not as a line to paste.
-const NAMES: [&str; 9] = [
+const NAMES: [&str; 8] = [
     "up",
     "judger",
     "backup",
@@ -20,8 +20,27 @@ const NAMES: [&str; 9] = [
     "problems upload",
     "submissions submit",
     "submissions undo-import",
-    "tokens set",
 ];
+
+/// The texts of these places only reach a terminal or a log.
+const NOT_OVER_HTTP: [&str; 13] = [
+    "crates/cli/",
+    "crates/commands/",
+    "crates/demo/",
+    "crates/installation-drill/",
+    "crates/judger/",
+    "crates/lab/",
+    "crates/stack/",
+    "crates/operations/src/cutover/import/",
+    "crates/operations/src/recovery/copies.rs",
+    "crates/store/src/recovery/copies/sequences.rs",
+    "src/actors/",
+    "src/app/check.rs",
+    "src/app/copy_decision.rs",
+];
+
+/// A notice says by itself who can run its commands.
+const NOTICES: [&str; 2] = ["crates/operations/src/reports/status/", "crates/dashboard/src/translations/notices.rs"];
 
 /// A name that neither a shell nor the parser takes without quoting.
 const AWKWARD: &str = "-Ann's $course";
@@ -95,6 +114,25 @@ fn every_advised_command_parses() {
             && error.kind() != ErrorKind::DisplayHelp
         {
             problems.push(format!("{path}: {line}: {error}"));
+        }
+    }
+    assert_none(&problems);
+}
+
+#[test]
+fn advice_over_http_says_who_runs_a_command_that_needs_the_database() {
+    let program = definition();
+    let mut problems = Vec::new();
+    for (path, text) in [sources(PRODUCT), files(PRODUCT, "tsv"), files("docs/reference", "json")].concat() {
+        if path.contains("/tests") || NOT_OVER_HTTP.iter().chain(&NOTICES).any(|place| path.starts_with(place)) {
+            continue;
+        }
+        let unwrapped = text.split("\\\n").map(str::trim_start).collect::<String>();
+        for (_, line) in code(&unwrapped).filter(|(_, line)| line.contains('`') || line.contains("shell::command")) {
+            let says_who = line.contains("with access to") || line.contains("能访问数据库的人");
+            let needs_database = |command: &String| shell::needs_database(command.trim_start_matches("judge-relay "));
+            let commands = advised(line, &program).into_iter().filter(needs_database);
+            problems.extend(commands.filter(|_| !says_who).map(|command| format!("{path}: {command}")));
         }
     }
     assert_none(&problems);

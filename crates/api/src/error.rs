@@ -10,8 +10,9 @@ use actix_web::http::{Method, StatusCode};
 use actix_web::{HttpResponse, HttpResponseBuilder};
 use chrono::{DateTime, SecondsFormat, Utc};
 use judge_relay_operations::delivery::health::cause_of;
+use judge_relay_operations::delivery::submissions::submit::{KEY_CANCELLED, key_belongs_to};
 use judge_relay_operations::reports::status::code_of;
-use judge_relay_operations::{InvalidField, OperationError};
+use judge_relay_operations::{InvalidField, OperationError, key_taken, no_such_name};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::cursor::Cursor;
 use judge_relay_protocol::health::HealthCause;
@@ -133,6 +134,12 @@ pub struct ProblemDetails {
     pub status: u16,
     /// What went wrong in this case and what you can do about it.
     pub detail: String,
+    /// The kind of thing that doesn't exist, such as `problem`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub missing: Option<&'static str>,
+    /// Why the action was rejected, in the words that the command line uses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
     /// Everything that's wrong with the request.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
@@ -275,12 +282,16 @@ impl ApiError {
                  {RETRY_AFTER_SECONDS} seconds."
             ),
             ApiError::TooManyRuns => {
-                format!("A tenant may have {OPEN_MAX} unfinished runs, and a user {OPEN_OF_USER_MAX}. \
-                     Try again in {RETRY_AFTER_SECONDS} seconds.")
+                format!(
+                    "A tenant may have {OPEN_MAX} unfinished runs, and a user {OPEN_OF_USER_MAX}. \
+                     Try again in {RETRY_AFTER_SECONDS} seconds."
+                )
             }
-            ApiError::TooManyReports => "Results, searches and exports take turns. Try again in a few seconds. If this \
+            ApiError::TooManyReports => {
+                "Results, searches and exports take turns. Try again in a few seconds. If this \
                  happens often, read them less often, or raise JUDGE_RELAY_DATABASE_CONNECTIONS."
-                .to_owned(),
+                    .to_owned()
+            }
             ApiError::Overloaded | ApiError::TooManyConnections => format!(
                 "Send the same request again in {RETRY_AFTER_SECONDS} seconds. If this happens often, send fewer \
                  requests; the status tells the operator what else helps."
@@ -289,7 +300,8 @@ impl ApiError {
                 "Nothing was stored. Send the items again in {RETRY_AFTER_SECONDS} seconds, in smaller batches."
             ),
             ApiError::BatchUnanswered => {
-                ApiError::StoreUnavailable(HealthCause::PostgresSlow).detail() + " If single submissions succeed, send the items in smaller batches."
+                ApiError::StoreUnavailable(HealthCause::PostgresSlow).detail()
+                    + " If single submissions succeed, send the items in smaller batches."
             }
             ApiError::ShuttingDown => "Send the request again on a new connection.".to_owned(),
             ApiError::GradingUnfinished => {
@@ -298,13 +310,16 @@ impl ApiError {
             ApiError::TrialUnfinished(why) => why.clone(),
             ApiError::BadBody(what) => format!("{what}. Send one JSON document in UTF-8."),
             ApiError::Unauthenticated => {
-                "Send the header Authorization: Bearer <token> with a token that is neither revoked nor expired.".to_owned()
+                "Send the header Authorization: Bearer <token> with a token that is neither revoked nor expired."
+                    .to_owned()
             }
             ApiError::Forbidden(roles) => format!("Use a token with one of these roles: {roles}."),
-            ApiError::NeedsSharedControls => "All tenants share the lanes and actors. To give an operator or admin token \
-                 the right to control them, run `judge-relay tokens --tenant TENANT set NAME --shared-controls`, or send \
-                 PATCH /v1/admin/tokens/NAME with {\"shared_controls\": true} and JUDGE_RELAY_ADMIN_TOKEN."
-                .to_owned(),
+            ApiError::NeedsSharedControls => {
+                "All tenants share the lanes and actors. To give an operator or admin token \
+                 the right to control them, send PATCH /v1/admin/tokens/NAME with {\"shared_controls\": true}. This \
+                 takes JUDGE_RELAY_ADMIN_TOKEN or an admin token that has the right."
+                    .to_owned()
+            }
             ApiError::OutlivesCaller(own_expiry) => format!(
                 "Your token expires at {}, so you can't create, extend, rotate or give shared controls to a token that's \
                  valid after that. Set expires_at to that time or earlier, or ask an admin whose token lasts longer.",
@@ -332,7 +347,8 @@ impl ApiError {
                  send this one with a fresh key."
             ),
             ApiError::KeyCancelled => {
-                "Whoever cancelled it has the submission judged elsewhere. To have it judged here, use a new key.".to_owned()
+                "Whoever cancelled it has the submission judged elsewhere. To have it judged here, use a new key."
+                    .to_owned()
             }
             ApiError::NotNow(reason) => format!("Nothing was changed: {reason}."),
             ApiError::TokenNameTaken => "Choose another name. Names are unique across all tenants.".to_owned(),
@@ -340,7 +356,9 @@ impl ApiError {
                 "The limit is {limit} bytes. Give large sources and data as files of type \"url\", or send fewer items \
                  at once."
             ),
-            ApiError::TooManyUploads => "Nothing was changed. Try again when another upload or download has ended.".to_owned(),
+            ApiError::TooManyUploads => {
+                "Nothing was changed. Try again when another upload or download has ended.".to_owned()
+            }
             ApiError::TooManyGradings => "Nothing was changed. Try again when another grading has ended.".to_owned(),
             ApiError::UploadTooLarge(limit) => format!(
                 "The limit is {limit} bytes. Leave out files that judging does not need, or raise JUDGE_RELAY_UPLOAD_BYTES."
@@ -380,6 +398,15 @@ impl ApiError {
             title: title.to_owned(),
             status: self.status().as_u16(),
             detail: self.detail(),
+            missing: if let ApiError::NotFound(what) = self { Some(what) } else { None },
+            reason: match self {
+                ApiError::NotNow(reason) => Some(reason.clone()),
+                ApiError::NoSuchName(what, names) => Some(no_such_name(what, names)),
+                ApiError::KeyTaken(id) => Some(key_belongs_to(*id)),
+                ApiError::KeyCancelled => Some(KEY_CANCELLED.to_owned()),
+                ApiError::CommandKeyTaken(what, id) => Some(key_taken(what, *id)),
+                _ => None,
+            },
             problems,
             submission_id,
             retry_after: self.retry_after(),
@@ -469,6 +496,7 @@ impl From<OperationError> for ApiError {
             OperationError::OutlivesCaller(own_expiry) => ApiError::OutlivesCaller(own_expiry),
             OperationError::TooManyRuns => ApiError::TooManyRuns,
             OperationError::TrialUnfinished(why) => ApiError::TrialUnfinished(why),
+            OperationError::Service(_) => ApiError::Internal,
             OperationError::Store(error) => error.into(),
         }
     }

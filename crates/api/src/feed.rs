@@ -126,8 +126,8 @@ async fn read_page(api: &Api, caller: &Caller, query: &FeedQuery) -> Result<(Eve
         let processed = if page.events.is_empty() { page.next.position } else { page.after };
         if !api.store(feed::note_reader(&api.verdict_pool, &caller.tenant, name, processed)).await? {
             let rule = format!(
-                "is new, and the tenant already has {READERS_MAX} readers; keep one name across restarts, and remove unused ones \
-                 with `judge-relay readers forget NAME --tenant TENANT`"
+                "is new, and the tenant already has {READERS_MAX} readers; keep one name across restarts, and have an operator \
+                 remove unused ones with DELETE /v1/admin/readers/NAME"
             );
             return Err(ApiError::Invalid(vec![problem("reader", rule)]));
         }

@@ -4,13 +4,11 @@ use std::time::Duration;
 
 use actix_web::{HttpRequest, HttpResponse};
 use chrono::{DateTime, Utc};
-use judge_relay_operations::reports::submissions::SubmissionSummary;
+use judge_relay_operations::reports::submissions::{SubmissionList, SubmissionSummary};
 use judge_relay_protocol::Verdict;
 use judge_relay_store::delivery::live_status;
 use judge_relay_store::reports::search::{Search, Terms};
 use judge_relay_store::reports::selection::{self, Count, Selection};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::Api;
@@ -21,25 +19,6 @@ use super::paging::Paged;
 use super::query::{Parameters, Query, QueryString, problem, query};
 
 const EXTERNAL_IDS_MAX: usize = 100;
-
-/// A page of submissions.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-pub struct SubmissionList {
-    /// The submissions, newest first. If only a few match, you may get a short or empty page before you've reached the
-    /// end.
-    pub items: Vec<SubmissionSummary>,
-    /// Pass this as `after` to get the next page. Null on the last page.
-    pub next: Option<String>,
-    /// The URL of the next page. Null on the last page.
-    pub next_url: Option<String>,
-    /// Present if the search for `q` reached its limit. The search continues on the next page.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub search_incomplete: bool,
-    /// Present while the index for `search` and `language` is catching up. During this time, some matches may be
-    /// missing.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub indexing: bool,
-}
 
 query! {
     /// Which submissions.

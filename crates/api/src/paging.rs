@@ -1,8 +1,7 @@
 //! Keyset pagination by id, without counting or skipping rows.
 
 use actix_web::HttpRequest;
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+pub use judge_relay_operations::common::cursor::{cursor_of, id_of_cursor};
 use url::form_urlencoded;
 use utoipa::IntoParams;
 use uuid::Uuid;
@@ -92,15 +91,6 @@ pub fn next_cursor<Row>(rows: &mut Vec<Row>, limit: i64, id: impl Fn(&Row) -> Uu
     let has_next = rows.len() > length;
     rows.truncate(length);
     rows.last().filter(|_| has_next).map(|row| cursor_of(id(row)))
-}
-
-/// Opaque, so that clients do not depend on its content.
-pub fn cursor_of(id: Uuid) -> String {
-    URL_SAFE_NO_PAD.encode(id.as_bytes())
-}
-
-pub(super) fn id_of_cursor(cursor: &str) -> Option<Uuid> {
-    Uuid::from_slice(&URL_SAFE_NO_PAD.decode(cursor).ok()?).ok()
 }
 
 /// The URL of the same list after a cursor.

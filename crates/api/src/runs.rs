@@ -52,7 +52,16 @@ pub async fn start_run(call: Call<Submit>, query: QueryString<WaitQuery>, body: 
         None => call.caller.view(runs::read(call.verdict_session(), id).await?),
     };
     let mut response = if run.state.is_final() { HttpResponse::Ok() } else { HttpResponse::Accepted() };
-    Ok(response.insert_header((LOCATION, format!("/v1/runs/{id}"))).json(run))
+    Ok(response.insert_header((LOCATION, format!("/v1/runs/{id}"))).json(run.without_details()))
+}
+
+query! {
+    /// How much of a run to read.
+    pub struct DetailsQuery {
+        /// Also return the cases in the form that submissions use
+        #[param(value_type = Option<bool>)]
+        details: bool = flag(),
+    }
 }
 
 /// Returns a run. You can read a run for up to ten minutes after it ends.
@@ -65,14 +74,20 @@ pub async fn start_run(call: Call<Submit>, query: QueryString<WaitQuery>, body: 
         (status = 503, description = WAIT_REFUSED),
     ),
 )]
-pub async fn read_run(call: Call<Submit>, id: web::Path<String>, query: QueryString<WaitQuery>) -> Reply {
-    let wait = Wait::requested(&call, query.read()?)?;
+pub async fn read_run(
+    call: Call<Submit>,
+    id: web::Path<String>,
+    query: QueryString<(WaitQuery, DetailsQuery)>,
+) -> Reply {
+    let (wait_query, DetailsQuery { details }) = query.read()?;
+    let wait = Wait::requested(&call, wait_query)?;
     let id = id.parse().map_err(|_| ApiError::NotFound("run"))?;
     let run = call.caller.view(runs::read(call.verdict_session(), id).await?);
-    Ok(HttpResponse::Ok().json(match wait {
+    let latest = match wait {
         Some(wait) if !run.state.is_final() => wait.until_end(call, id).await?,
         _ => run,
-    }))
+    };
+    Ok(HttpResponse::Ok().json(if details { latest } else { latest.without_details() }))
 }
 
 /// Stops a run, which then fails with the cause `cancelled`. If the run has already ended, nothing changes.
@@ -86,7 +101,7 @@ pub async fn read_run(call: Call<Submit>, id: web::Path<String>, query: QueryStr
 )]
 pub async fn cancel_run(call: Call<Submit>, id: web::Path<String>) -> Reply {
     let id = id.parse().map_err(|_| ApiError::NotFound("run"))?;
-    Ok(HttpResponse::Ok().json(call.caller.view(runs::cancel(call.verdict_session(), id).await?)))
+    Ok(HttpResponse::Ok().json(call.caller.view(runs::cancel(call.verdict_session(), id).await?).without_details()))
 }
 
 struct Wait {

@@ -7,13 +7,14 @@ use std::fmt;
 use actix_web::{HttpResponse, web};
 use chrono::{DateTime, Utc};
 use judge_relay_operations::common::command::Nullable;
+use judge_relay_operations::operator::caller::{CallerReport, VERSION};
 use judge_relay_operations::operator::tokens::{self, Authority, NewToken, Role, TokenSettings, WhichToken};
 use judge_relay_store::operator::tokens::{self as store, Token, TokenReport};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::auth::tenant_asked_for;
-use super::call::{Call, ManageTokens, Reply};
+use super::call::{Call, ManageTokens, Read, Reply};
 use super::error::ApiError;
 use super::query::{QueryString, query};
 
@@ -39,6 +40,21 @@ impl fmt::Debug for MadeToken {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("MadeToken").field("name", &self.name).finish_non_exhaustive()
     }
+}
+
+/// Describes the caller's own token, and returns the service's version.
+#[utoipa::path(
+    get, path = "/v1/caller", tag = "tokens",
+    responses((status = 200, description = "The caller", body = CallerReport)),
+)]
+pub async fn read_caller(Call { api, caller, .. }: Call<Read>) -> Reply {
+    Ok(HttpResponse::Ok().json(CallerReport {
+        name: caller.name,
+        role: caller.role.as_str().to_owned(),
+        tenant: caller.tenant,
+        version: VERSION.to_owned(),
+        upload_bytes: api.access.upload_bytes,
+    }))
 }
 
 /// Creates a token. This response is the only place where the token is shown.

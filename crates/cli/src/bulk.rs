@@ -1,53 +1,85 @@
 //! What `redrive`, `cancel`, `exclude` and `include` share: they take ids or conditions, and print one line per submission.
 
 use judge_relay_operations::operator::dead_letters::{DeadLetterAnswer, DeadLetterPage};
-use judge_relay_operations::operator::submissions::bulk::Bulk;
-use judge_relay_operations::reports::submissions::selection::resolve_all;
-use judge_relay_operations::{OperationError, Outcome, Session};
+use judge_relay_operations::operator::preview::PreviewAnswer;
+use judge_relay_operations::operator::submissions::bulk::{ChangeMany, ManyOrPreview, SubmissionOutcome};
+use judge_relay_operations::{OperationError, Outcome};
 use judge_relay_protocol::SubmissionId;
-use judge_relay_store::audit::Answered;
-use judge_relay_store::reports::selection::Selection;
+use judge_relay_store::reports::selection::{Count, Group};
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::conditions::Conditions;
+use super::backend::Backend;
+use super::backend::actions::Action;
+use super::conditions::{self, Conditions};
 use super::operation::{CommandOutput, table};
 
-/// Applies `one` to each named submission or, if none is named, `page` to the conditions until no page is left.
-pub(super) async fn apply<T>(
-    session: Session<'_>,
+pub(super) enum Applied {
+    DryRun(PreviewAnswer),
+    Done(Vec<SubmissionOutcome>),
+}
+
+impl Applied {
+    pub(super) fn output(self, action: Action<'_>) -> CommandOutput {
+        match self {
+            Applied::DryRun(found) => preview(&found, action.words().1),
+            Applied::Done(all) => {
+                output("submission", all.into_iter().map(|one| Line::new(one.id, &one.outcome, one.reason)))
+            }
+        }
+    }
+}
+
+/// Acts on each named submission or, if none is named, on all that match the conditions.
+pub(super) async fn apply(
+    backend: Backend<'_>,
+    action: Action<'_>,
     ids: &[String],
     conditions: &Conditions,
-    one: impl AsyncFn(SubmissionId) -> Outcome<T>,
-    page: impl AsyncFn(Selection, Option<Uuid>) -> Outcome<Bulk<T>>,
-) -> Outcome<Bulk<T>> {
+    dry_run: bool,
+) -> Outcome<Applied> {
     if !ids.is_empty() && !conditions.is_empty() {
         return Err(OperationError::NotNow("give either ids or conditions, not both".to_owned()));
     }
     let mut all = Vec::new();
-    for id in resolve_all(session, ids).await?.into_iter().map(SubmissionId) {
-        let answer = match one(id).await {
-            Ok(done) => Answered::Done(done),
-            Err(OperationError::NotNow(reason)) => Answered::Refused(reason),
-            Err(OperationError::NotFound(_)) => Answered::Missing,
-            Err(error) => return Err(error),
-        };
-        all.push((id, answer));
+    for id in backend.resolve_all(ids).await?.into_iter().map(SubmissionId) {
+        all.push(match backend.act_on_one(action, id).await {
+            Err(OperationError::NotNow(reason)) => SubmissionOutcome::refused(id, reason),
+            Err(OperationError::NotFound(_)) => SubmissionOutcome::new(id, "not_found"),
+            other => other?,
+        });
     }
     let (mut has_more, mut after) = (ids.is_empty(), None);
     while has_more {
-        match page(conditions.selection(), after).await? {
-            Bulk::Page { answers, next } => {
-                all.extend(answers);
-                (has_more, after) = (next.is_some(), next);
+        let command = ChangeMany { selection: conditions.selection(), dry_run: Some(dry_run), after };
+        match backend.act_on_many(action, command).await? {
+            ManyOrPreview::Done(page) => {
+                all.extend(page.items);
+                (has_more, after) = (page.next.is_some(), page.next);
             }
-            dry_run @ Bulk::DryRun(_) => return Ok(dry_run),
+            ManyOrPreview::Preview(found) => return Ok(Applied::DryRun(found)),
         }
     }
     if all.is_empty() {
-        err!("{}", super::conditions::NO_MATCH);
+        err!("{}", conditions::NO_MATCH);
     }
-    Ok(Bulk::Page { answers: all, next: None })
+    Ok(Applied::Done(all))
+}
+
+/// Shows which submissions a command would affect.
+pub(super) fn preview(found: &PreviewAnswer, would_be: &str) -> CommandOutput {
+    let PreviewAnswer { count, is_exact, .. } = *found;
+    let group = |group: &Group| {
+        let verdict = group.verdict.as_ref().map(ToString::to_string).unwrap_or_default();
+        vec![group.state.to_string(), verdict, group.count.to_string()]
+    };
+    let by = table(&["state", "verdict", "submissions"], &found.by.iter().map(group).collect::<Vec<_>>());
+    let examples: Vec<_> = found.examples.iter().map(|row| row.id).collect();
+    let json = serde_json::json!({
+        "dry_run": true, "count": count, "is_exact": is_exact, "by": found.by, "examples": examples,
+    });
+    let (list, total) = (conditions::submissions(&found.examples), conditions::number(Count { count, is_exact }));
+    CommandOutput { json, text: format!("{by}\n\n{list}\n\n{total} submissions would be {would_be}"), is_done: true }
 }
 
 /// Repeats a command on dead letters while it makes progress; those that it has resolved drop out of the next page.
@@ -69,34 +101,24 @@ pub(super) async fn all_dead_letters(
 #[derive(Serialize)]
 pub(super) struct Line {
     pub(super) id: Uuid,
-    pub(super) outcome: &'static str,
+    pub(super) outcome: String,
     pub(super) reason: Option<String>,
 }
 
 impl Line {
-    /// `name` gives the outcome of what was done.
-    pub(super) fn of<T>((id, answer): (SubmissionId, Answered<T>), name: impl FnOnce(T) -> &'static str) -> Line {
-        let (outcome, reason) = match answer {
-            Answered::Done(done) => (name(done), None),
-            Answered::Refused(reason) => ("refused", Some(reason)),
-            Answered::Missing => ("not found", None),
-        };
-        Line { id: id.0, outcome, reason }
-    }
-
-    pub(super) fn of_dead_letter(id: Uuid, DeadLetterAnswer { outcome, reason, .. }: DeadLetterAnswer) -> Line {
-        Line { id, outcome: if outcome == "not_found" { "not found" } else { outcome }, reason }
+    pub(super) fn new(id: Uuid, outcome: &str, reason: Option<String>) -> Line {
+        Line { id, outcome: outcome.replace('_', " "), reason }
     }
 
     pub(super) fn is_done(&self) -> bool {
-        !matches!(self.outcome, "refused" | "not found")
+        !matches!(&*self.outcome, "refused" | "not found")
     }
 }
 
 /// `subject` is the heading of the ids.
 pub(super) fn output(subject: &str, lines: impl IntoIterator<Item = Line>) -> CommandOutput {
     let lines = Vec::from_iter(lines);
-    let row = |line: &Line| vec![line.id.to_string(), line.outcome.to_owned(), line.reason.clone().unwrap_or_default()];
+    let row = |line: &Line| vec![line.id.to_string(), line.outcome.clone(), line.reason.clone().unwrap_or_default()];
     let text = table(&[subject, "outcome", "reason"], &lines.iter().map(row).collect::<Vec<_>>());
     CommandOutput::of(&lines, text, lines.iter().all(Line::is_done))
 }

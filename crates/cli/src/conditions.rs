@@ -6,11 +6,11 @@ use clap::builder::PossibleValuesParser;
 use judge_relay_base::table::{Layout, table_or_shorter};
 use judge_relay_judging::problem::scoring::rounded;
 pub(super) use judge_relay_operations::reports::plain_text::named;
+use judge_relay_operations::reports::submissions::SubmissionSummary;
 use judge_relay_protocol::submission::State;
-use judge_relay_store::reports::journey::SubmissionRow;
-use judge_relay_store::reports::selection::{self, Count, Preview, Selection};
+use judge_relay_store::reports::selection::{self, Count, Selection};
 
-use super::operation::{CommandOutput, table, time};
+use super::operation::time;
 use super::scores::with_score;
 use super::values::{self, VerdictName};
 
@@ -105,27 +105,8 @@ pub(super) fn number(count: Count) -> String {
     if count.is_exact { count.count.to_string() } else { format!("about {}", count.count) }
 }
 
-/// Shows which submissions a command would affect.
-pub(super) fn preview(found: &Preview, would_be: &str) -> CommandOutput {
-    let group = |group: &selection::Group| {
-        vec![
-            group.state.to_string(),
-            group.verdict.as_ref().map(ToString::to_string).unwrap_or_default(),
-            group.count.to_string(),
-        ]
-    };
-    let by = table(&["state", "verdict", "submissions"], &found.by.iter().map(group).collect::<Vec<_>>());
-    let examples: Vec<_> = found.examples.iter().map(|row| row.id).collect();
-    let json = serde_json::json!({
-        "dry_run": true, "count": found.total.count, "is_exact": found.total.is_exact, "by": found.by, "examples": examples,
-    });
-    let text =
-        format!("{by}\n\n{}\n\n{} submissions would be {would_be}", submissions(&found.examples), number(found.total));
-    CommandOutput { json, text, is_done: true }
-}
-
 /// Submissions as a table. A narrow terminal gets fewer columns, and then the short ids.
-pub(super) fn submissions(rows: &[SubmissionRow]) -> String {
+pub(super) fn submissions(rows: &[SubmissionSummary]) -> String {
     let id: Column = ("submission", |row| row.id.to_string());
     let short_id: Column = ("submission", |row| selection::short_id(row.id));
     let external_id: Column = ("external id", |row| row.external_id.clone().unwrap_or_default());
@@ -157,14 +138,14 @@ pub(super) fn submissions(rows: &[SubmissionRow]) -> String {
 }
 
 /// A heading, and the cell of a submission.
-type Column = (&'static str, fn(&SubmissionRow) -> String);
+type Column = (&'static str, fn(&SubmissionSummary) -> String);
 
-fn verdict_cell(row: &SubmissionRow) -> String {
+fn verdict_cell(row: &SubmissionSummary) -> String {
     with_score(row.verdict.as_ref(), row.score.map(rounded)) + row.excluded_at.map_or("", |_| " (excluded)")
 }
 
 /// State and verdict in one cell.
-fn result_cell(row: &SubmissionRow) -> String {
+fn result_cell(row: &SubmissionSummary) -> String {
     match row.verdict {
         None => row.state.to_string(),
         Some(_) if row.state == State::Judged => verdict_cell(row),

@@ -5,9 +5,8 @@ use std::process::ExitCode;
 use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand};
 use judge_relay_operations::common::fields::{parse_id, parse_search};
-use judge_relay_operations::operator::dead_letters::{DismissDeadLetters, STATES, checker_failure, dismiss, is_open};
-use judge_relay_operations::{OperationError, Outcome, Session};
-use judge_relay_store::operator::dead_letters::{self, DeadLetter, DeadLetterFilter, Group, TOGETHER_MAX, TenantScope};
+use judge_relay_operations::operator::dead_letters::{DeadLetterDetails, DismissDeadLetters, Payload, STATES, is_open};
+use judge_relay_store::operator::dead_letters::{DeadLetter, DeadLetterFilter, Group, TOGETHER_MAX};
 use uuid::Uuid;
 
 use super::bulk::{Line, all_dead_letters, output};
@@ -16,7 +15,7 @@ use super::{details, values};
 
 /// The arguments of the command.
 #[derive(Args)]
-#[command(after_help = operation::HELP)]
+#[command(after_help = operation::HELP_ANYWHERE)]
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
@@ -113,18 +112,17 @@ impl Conditions {
     }
 }
 
-/// Runs the subcommand. It includes dead letters without a known submission, because the user has database access anyway.
+/// Runs the subcommand.
 pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
-    let scope = TenantScope { tenant: &arguments.operation.tenant, include_unowned: true };
-    arguments.operation.operate(async |session| match &arguments.verb {
+    arguments.operation.operate_anywhere(async |backend| match &arguments.verb {
         Verb::List { which, limit, after } => {
             let filter = DeadLetterFilter { before: *after, ..which.filter() };
-            let rows = dead_letters::list(session.pool, scope, &filter, *limit).await?;
+            let rows = backend.dead_letters(&filter, *limit).await?;
             let text = dead_letter_table(&rows);
             Ok(CommandOutput::of(&rows, text, true))
         }
         Verb::Groups { which } => {
-            let rows = dead_letters::groups(session.pool, scope, &which.filter()).await?;
+            let rows = backend.dead_letter_groups(&which.filter()).await?;
             let row = |group: &Group| {
                 let mut cells = vec![group.cause_class.clone(), group.boundary.clone(), group.count.to_string()];
                 cells.extend([time(group.first_seen), time(group.last_seen), group.example.message.clone()]);
@@ -134,7 +132,7 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
             let text = table(&head, &rows.iter().map(row).collect::<Vec<_>>());
             Ok(CommandOutput::of(&rows, text, true))
         }
-        Verb::Show { id } => show(session, scope, *id).await,
+        Verb::Show { id } => backend.dead_letter(*id).await.map(show),
         Verb::Dismiss { ids, cause_class, boundary, problem, without_problem, reason, dry_run } => {
             // There are either ids or a cause.
             let pages =
@@ -151,25 +149,28 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
                     reason: reason.clone(),
                     dry_run: Some(*dry_run),
                 };
-                answers.extend(all_dead_letters(async || dismiss(session, scope, command.clone().into()).await).await?);
+                answers.extend(all_dead_letters(async || backend.dismiss_dead_letters(&command).await).await?);
             }
-            Ok(output("letter", answers.into_iter().map(|answer| Line::of_dead_letter(answer.dead_letter_id, answer))))
+            Ok(output("letter", answers.into_iter().map(|one| Line::new(one.dead_letter_id, &one.outcome, one.reason))))
         }
     })
 }
 
-async fn show(session: Session<'_>, scope: TenantScope<'_>, id: Uuid) -> Outcome<CommandOutput> {
-    let (dead_letter, payload) =
-        dead_letters::read(session.pool, scope, id).await?.ok_or(OperationError::NotFound("dead letter"))?;
-    let payload = payload.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
+fn show(
+    DeadLetterDetails { dead_letter, payload, payload_redacted, checker_failure }: DeadLetterDetails,
+) -> CommandOutput {
+    let payload = payload.map(Payload::into_text);
+    if payload_redacted {
+        err!("The payload is shown to operators only.");
+    }
     let mut text = dead_letter_table(std::slice::from_ref(&dead_letter));
     if let Some(payload) = &payload {
         text += &format!("\n\n{}", judge_relay_base::visible::line(payload));
     }
     let mut said = CommandOutput::of(&dead_letter, text, true);
     said.json["payload"] = payload.into();
-    details::add_checker_failure(checker_failure(session, &dead_letter).await?.as_ref(), &mut said);
-    Ok(said)
+    details::add_checker_failure(checker_failure.as_ref(), &mut said);
+    said
 }
 
 fn dead_letter_table(rows: &[DeadLetter]) -> String {

@@ -4,28 +4,19 @@ use judge_relay_base::visible;
 use judge_relay_judging::job::result::CheckerFailure;
 use judge_relay_judging::problem::case_title;
 use judge_relay_operations::reports::plain_text::{excerpt, text_of_details};
-use judge_relay_operations::reports::submissions::details::Details;
-use judge_relay_operations::{Outcome, Session};
-use judge_relay_store::reports::journey::{self, Journey};
+use judge_relay_operations::reports::submissions::SubmissionAnswer;
 use serde_json::json;
 
-use super::operation::{CommandOutput, again, table};
+use super::operation::{CommandOutput, table};
 
-/// Appends the details of a submission's current verdict. The command line has the rights of an operator.
-pub(super) async fn add(session: Session<'_>, journey: &Journey, output: &mut CommandOutput) -> Outcome<()> {
-    let report = match &journey.report {
-        Some(stored) => again(async || journey::report(session.pool, stored.id).await).await?,
-        None => None,
-    };
-    let mut details = Details::for_operators(&report.unwrap_or_default());
-    details.name_cases(journey);
-    output.text += &text_of_details(&details, table);
-    output.json["cases"] = json!(details.cases);
-    output.json["compile_message"] = json!(details.compile_message);
-    output.json["explanations"] = json!(details.explanations);
-    output.json["sandbox"] = json!(details.sandbox);
-    add_checker_failure(journey.checker_failure().or(details.checker_failure).as_ref(), output);
-    Ok(())
+/// Appends the details of a submission's current verdict.
+pub(super) fn add(submission: &SubmissionAnswer, output: &mut CommandOutput) {
+    output.text += &text_of_details(&submission.details(), table);
+    output.json["cases"] = json!(submission.cases);
+    output.json["compile_message"] = json!(submission.compile_message);
+    output.json["explanations"] = json!(submission.explanations);
+    output.json["sandbox"] = json!(submission.sandbox);
+    add_checker_failure(submission.checker_failure.as_ref(), output);
 }
 
 /// Appends why a problem's checker, interactor or driver has failed, if one has.

@@ -4,14 +4,14 @@ use std::process::ExitCode;
 
 use clap::Args;
 use judge_relay_operations::common::fields::parse_id;
-use judge_relay_operations::operator::disqualifications::{self, ChangeDisqualification, DisqualificationAnswer};
-use judge_relay_store::operator::disqualifications::{self as store, Disqualification};
+use judge_relay_operations::operator::disqualifications::{ChangeDisqualification, DisqualificationAnswer};
+use judge_relay_store::operator::disqualifications::Disqualification;
 
-use super::operation::{CommandOutput, HELP, Operation, table, time};
+use super::operation::{CommandOutput, HELP_ANYWHERE, Operation, table, time};
 
 /// Which user, and where.
 #[derive(Args)]
-#[command(after_help = HELP)]
+#[command(after_help = HELP_ANYWHERE)]
 pub struct Arguments {
     /// The user's ID.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
@@ -33,7 +33,7 @@ pub struct Arguments {
 }
 
 #[derive(Args)]
-#[command(after_help = HELP)]
+#[command(after_help = HELP_ANYWHERE)]
 pub struct ListArguments {
     #[command(flatten)]
     operation: Operation,
@@ -52,8 +52,8 @@ impl Arguments {
 }
 
 pub(super) fn disqualify(arguments: &Arguments) -> ExitCode {
-    arguments.operation.operate(async |session| {
-        let answer = disqualifications::disqualify(session, arguments.to_command().into()).await?;
+    arguments.operation.operate_anywhere(async |backend| {
+        let answer = backend.disqualify(arguments.to_command()).await?;
         let DisqualificationAnswer { dry_run, existed, submissions } = answer;
         let text = match (existed, dry_run) {
             (true, true) => format!("The user is already disqualified. Submissions to exclude: {submissions}."),
@@ -66,8 +66,8 @@ pub(super) fn disqualify(arguments: &Arguments) -> ExitCode {
 }
 
 pub(super) fn reinstate(arguments: &Arguments) -> ExitCode {
-    arguments.operation.operate(async |session| {
-        let answer = disqualifications::reinstate(session, arguments.to_command().into()).await?;
+    arguments.operation.operate_anywhere(async |backend| {
+        let answer = backend.reinstate(arguments.to_command()).await?;
         let text = if answer.dry_run {
             format!("The disqualification would be lifted. Submissions to include: {}.", answer.submissions)
         } else {
@@ -78,8 +78,8 @@ pub(super) fn reinstate(arguments: &Arguments) -> ExitCode {
 }
 
 pub(super) fn list(arguments: &ListArguments) -> ExitCode {
-    arguments.operation.operate(async |session| {
-        let all = session.store(store::list(session.pool, session.tenant, None, i64::MAX)).await?;
+    arguments.operation.operate_anywhere(async |backend| {
+        let all = backend.disqualifications().await?;
         let cells = |one: &Disqualification| {
             vec![
                 one.user_id.clone(),

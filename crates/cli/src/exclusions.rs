@@ -4,17 +4,16 @@ use std::process::ExitCode;
 
 use clap::Args;
 use judge_relay_operations::common::fields::parse_id;
-use judge_relay_operations::operator::submissions::bulk::{self, Bulk, SetManyExcluded};
-use judge_relay_operations::operator::submissions::single::{self, SetExcluded};
 pub(super) use judge_relay_store::operator::exclusions::ExclusionChange;
 
-use super::bulk::{Line, apply, output};
-use super::conditions::{self, Conditions};
+use super::backend::actions::Action;
+use super::bulk::apply;
+use super::conditions::Conditions;
 use super::operation::{self, Operation};
 
 /// Which submissions.
 #[derive(Args)]
-#[command(after_help = operation::HELP)]
+#[command(after_help = operation::HELP_ANYWHERE)]
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
@@ -34,19 +33,8 @@ pub struct Arguments {
 
 /// Applies the change and prints the outcome for each submission.
 pub(super) fn change(arguments: &Arguments, change: ExclusionChange) -> ExitCode {
-    let (reason, dry_run) = (&arguments.reason, Some(arguments.dry_run));
-    arguments.operation.operate(async |session| {
-        let one =
-            async |id| single::set_excluded(session, id, change, SetExcluded { reason: reason.clone() }.into()).await;
-        let page = async |selection, after| {
-            let command = SetManyExcluded { selection, reason: reason.clone(), dry_run, after };
-            bulk::set_excluded(session, change, command.into()).await
-        };
-        Ok(match apply(session, &arguments.ids, &arguments.conditions, one, page).await? {
-            Bulk::DryRun(found) => conditions::preview(&found, change.outcome()),
-            Bulk::Page { answers, .. } => {
-                output("submission", answers.into_iter().map(|one| Line::of(one, |()| change.outcome())))
-            }
-        })
-    })
+    let Arguments { operation, ids, reason, dry_run, conditions } = arguments;
+    let action = Action::Exclusion(change, reason.as_deref());
+    operation
+        .operate_anywhere(async |backend| Ok(apply(backend, action, ids, conditions, *dry_run).await?.output(action)))
 }

@@ -4,14 +4,14 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use judge_relay_operations::common::command::Nullable;
-use judge_relay_operations::delivery::lanes::{self, SetLane};
+use judge_relay_operations::delivery::lanes::SetLane;
 use judge_relay_store::delivery::lanes::{self as store, LaneReport};
 
 use super::operation::{self, CommandOutput, Operation, table};
 
 /// The arguments of the command.
 #[derive(Args)]
-#[command(after_help = operation::HELP)]
+#[command(after_help = operation::HELP_ANYWHERE)]
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
@@ -76,19 +76,15 @@ pub(super) fn cap(text: &str) -> Result<Cap, String> {
 
 /// Runs the subcommand and shows the lanes.
 pub(super) fn lanes(arguments: &Arguments) -> ExitCode {
-    arguments.operation.operate(async |session| {
-        let set_paused = async |names: &[String], paused| {
-            lanes::set_paused(session, &names.iter().map(String::as_str).collect::<Vec<_>>(), paused).await
-        };
+    arguments.operation.operate_anywhere(async |backend| {
         Ok(show(&match &arguments.verb {
-            Verb::List => store::report(session.pool).await?,
-            Verb::Pause { names } => set_paused(names, true).await?,
-            Verb::Resume { names } => set_paused(names, false).await?,
+            Verb::List => backend.lanes().await?,
+            Verb::Pause { names } => backend.set_lanes_paused(names, true).await?,
+            Verb::Resume { names } => backend.set_lanes_paused(names, false).await?,
             Verb::Set(Setting { name, numbers }) => {
                 let Numbers { weight, in_flight_cap, reserve } = *numbers;
                 let in_flight_cap = Nullable(in_flight_cap.map(|Cap(cap)| cap));
-                lanes::set(session, None, name, SetLane { weight, in_flight_cap, reserve, expected: None }.into())
-                    .await?
+                backend.set_lane(name, SetLane { weight, in_flight_cap, reserve, expected: None }).await?
             }
         }))
     })

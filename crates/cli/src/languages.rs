@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use judge_relay_operations::delivery::languages::{self, Language};
+use judge_relay_operations::delivery::languages::Language;
 
 use super::operation::{self, CommandOutput, Operation, table};
 
@@ -12,15 +12,15 @@ const NO_REPORT: &str = "The judge has not reported its languages. That needs a 
 
 /// Only the common options.
 #[derive(Args)]
-#[command(after_help = operation::HELP)]
+#[command(after_help = operation::HELP_ANYWHERE)]
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
 }
 
 pub(super) fn languages(arguments: &Arguments) -> ExitCode {
-    arguments.operation.run_for_any_tenant(async |pool| {
-        let list = languages::list(pool).await?;
+    arguments.operation.operate_anywhere_for_any_tenant(async |backend| {
+        let list = backend.languages().await?;
         if list.reported_at.is_none() {
             return Ok(CommandOutput::of(&list, NO_REPORT.to_owned(), false));
         }

@@ -6,6 +6,7 @@ pub mod output;
 mod actors;
 mod archive;
 mod audit;
+mod backend;
 mod bulk;
 mod cancel;
 mod conditions;
@@ -38,6 +39,7 @@ mod rejudge_wait;
 mod results;
 mod run;
 mod scores;
+mod service;
 mod source_file;
 mod sources;
 mod statistics;
@@ -56,6 +58,7 @@ use std::process::ExitCode;
 use clap::Subcommand;
 
 use self::output::{fail, print};
+pub use self::service::address::is_set as has_service_url;
 
 /// The folder of the package and of the systemd unit.
 pub const SYSTEM_FOLDER: &str = "/var/lib/judge-relay";

@@ -33,6 +33,9 @@ pub struct Arguments {
 }
 
 pub(super) fn migrate(arguments: &Arguments) -> ExitCode {
+    if crate::has_service_url() {
+        return crate::operation::misuse(&crate::backend::needs_database("this command"));
+    }
     logging::start(logging::SERVICE);
     let url = DATABASE_URL.complete(&from_process("DATABASE_URL").unwrap_or_default());
     let connector = match url.and_then(|url| Connector::new(&url)) {

@@ -1,37 +1,52 @@
 //! Shared parts of the operator commands: database, tenant, audit identity and output.
 //!
-//! The commands use the tables directly, so they also work while the service is down. Replicas on the same database
-//! execute the work that they start.
+//! With the database, the commands use the tables directly, so they also work while the service is down. Replicas on the
+//! same database execute the work that they start.
 
 use std::process::ExitCode;
 use std::time::Duration;
 use std::{fs, io};
 
 use chrono::{DateTime, SecondsFormat, Utc};
-use clap::Args;
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args, Command, FromArgMatches};
 pub(super) use judge_relay_base::table::table;
 use judge_relay_base::telemetry::logging;
 use judge_relay_base::visible;
 pub(super) use judge_relay_operations::common::retry::{again, operate_again};
 use judge_relay_operations::common::shell;
-use judge_relay_operations::{OperationError, Outcome, Session};
+use judge_relay_operations::{OperationError, Outcome, Session, key_taken, no_such_name};
 use judge_relay_store::db::pool::PoolOptions;
-use judge_relay_store::{Pool, StoreResult};
+use judge_relay_store::{Pool, StoreError, StoreResult};
 use judge_relay_stream::Streams;
 use serde::Serialize;
 
+use super::backend::{Backend, needs_database};
 use super::refusal::describe;
+use super::service::Service;
+use super::service::address::Address;
 
-/// The end of each operator command's `--help`.
+/// The end of `--help` for a command that needs the database.
 pub(super) const HELP: &str = "\
 This command works directly on the database, and the running replicas carry out any work that it starts. Every \
 action is recorded in the audit log (the operator_actions table).
 
 Exit codes: 0 on success, 1 if something was rejected or wasn't found, 2 if the command line is invalid.";
 
+/// The same for a command that also works with a URL and a token.
+pub(super) const HELP_ANYWHERE: &str = "\
+If JUDGE_RELAY_URL is set and you don't pass --database-url, this command calls the service with the token in \
+JUDGE_RELAY_TOKEN, which decides the tenant and your rights. Otherwise, it works directly on the database. Every action \
+is recorded in the audit log.
+
+Exit codes: 0 on success, 1 if something was rejected or wasn't found, 2 if the command line is invalid.";
+
 /// Options of every operator command.
 #[derive(Args)]
 pub(super) struct Operation {
+    // It must come first, because clap removes the values that it has read.
+    #[command(flatten)]
+    typed: Typed,
     /// The PostgreSQL URL, such as postgres://user:password@host/database.
     // clap cannot require a global option, so `run` does.
     #[arg(
@@ -49,6 +64,33 @@ pub(super) struct Operation {
     /// Print JSON instead of a table.
     #[arg(long, global = true)]
     pub(super) json: bool,
+}
+
+/// Which options are on the command line. Their variables describe the database, so they don't apply to a token.
+struct Typed {
+    database_url: bool,
+    tenant: bool,
+}
+
+impl FromArgMatches for Typed {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Typed, clap::Error> {
+        let is_typed = |option| matches.value_source(option) == Some(ValueSource::CommandLine);
+        Ok(Typed { database_url: is_typed("database_url"), tenant: is_typed("tenant") })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Typed::from_arg_matches(matches).map(|typed| *self = typed)
+    }
+}
+
+impl Args for Typed {
+    fn augment_args(command: Command) -> Command {
+        command
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        command
+    }
 }
 
 /// The output of a command.
@@ -77,6 +119,49 @@ impl Operation {
     /// The output for a list of any length. It contains only the form that will be printed.
     pub(super) fn long_list(&self, items: &impl Serialize, text: impl FnOnce() -> String) -> CommandOutput {
         if self.json { CommandOutput::of(items, String::new(), true) } else { CommandOutput::of(&(), text(), true) }
+    }
+
+    /// Whether the command calls the service instead of using the database.
+    pub(super) fn is_remote(&self) -> bool {
+        !self.typed.database_url && crate::has_service_url()
+    }
+
+    /// Whether the command line has `--tenant`. Its value cannot tell, because it has a default.
+    pub(super) fn names_tenant(&self) -> bool {
+        self.typed.tenant
+    }
+
+    /// Like `operate`, for a command that also works with a URL and a token.
+    pub(super) fn operate_anywhere(&self, work: impl AsyncFnOnce(Backend<'_>) -> Outcome<CommandOutput>) -> ExitCode {
+        match self.is_remote() {
+            true => self.call_service(async |service| work(Backend::Service(service)).await),
+            false => self.operate(async |session| work(Backend::Database(session)).await),
+        }
+    }
+
+    /// The same, also for a tenant that does not exist yet.
+    pub(super) fn operate_anywhere_for_any_tenant(
+        &self,
+        work: impl AsyncFnOnce(Backend<'_>) -> Outcome<CommandOutput>,
+    ) -> ExitCode {
+        match self.is_remote() {
+            true => self.call_service(async |service| work(Backend::Service(service)).await),
+            false => self.operate_for_any_tenant(async |session| work(Backend::Database(session)).await),
+        }
+    }
+
+    /// Runs the work with the service, and prints its output or why it was refused.
+    pub(super) fn call_service(&self, work: impl AsyncFnOnce(&Service) -> Outcome<CommandOutput>) -> ExitCode {
+        let address = match Address::from_process() {
+            Ok(address) => address,
+            Err(problem) => return misuse(&problem),
+        };
+        let tenant = self.typed.tenant.then(|| self.tenant.clone());
+        let worked = actix::System::new().block_on(async { work(&Service::connect(address, tenant).await?).await });
+        match worked {
+            Err(OperationError::Service(why)) => super::fail(&visible::line(&why)),
+            worked => self.finish(worked.or_else(refusal)),
+        }
     }
 
     /// Like `run_for_any_tenant`, but refuses a tenant that is neither known nor the configured one.
@@ -136,11 +221,14 @@ impl Operation {
         &self,
         work: impl AsyncFnOnce(&Pool, Option<&Streams>) -> StoreResult<CommandOutput>,
     ) -> ExitCode {
+        if self.is_remote() {
+            return misuse(&needs_database("this command"));
+        }
         if self.database_url.is_empty() {
             err!("judge-relay: set DATABASE_URL or pass --database-url postgres://user:password@host/database");
             err!("For an installation of `judge-relay up --data DIR`, set JUDGE_RELAY_DATA=DIR instead.");
             advise_on_package();
-            err!("If you have only the service's address and a token, use its dashboard: open ADDRESS/dashboard/.");
+            err!("If you have only the service's address and a token, set JUDGE_RELAY_URL and JUDGE_RELAY_TOKEN.");
             return ExitCode::from(2);
         }
         logging::start("error");
@@ -159,6 +247,10 @@ impl Operation {
             let streams = super::outdated_server::consult_redis(pool.connector()).await;
             work(&pool, streams.as_ref()).await
         });
+        self.finish(worked)
+    }
+
+    fn finish(&self, worked: StoreResult<CommandOutput>) -> ExitCode {
         match worked {
             Ok(said) => self.print(&said),
             Err(error) => super::fail(&visible::line(&error.to_string())),
@@ -179,6 +271,12 @@ impl Operation {
     }
 }
 
+/// Says why the command can't start.
+pub(super) fn misuse(why: &str) -> ExitCode {
+    err!("judge-relay: {why}");
+    ExitCode::from(2)
+}
+
 /// The output of a refused command.
 pub(super) fn refused(why: String) -> CommandOutput {
     CommandOutput { json: serde_json::json!({ "refused": why }), text: visible::line(&why), is_done: false }
@@ -189,13 +287,9 @@ pub(super) fn refusal(error: OperationError) -> StoreResult<CommandOutput> {
     Ok(refused(match error {
         OperationError::Invalid(problems) => describe(&problems).replace('\n', "; "),
         OperationError::NotFound(what) => format!("there is no such {what}"),
-        OperationError::NoSuchName(what, names) => {
-            format!("there is no such {what}; the {what}s are {}", names.join(", "))
-        }
+        OperationError::NoSuchName(what, names) => no_such_name(what, &names),
         OperationError::NotNow(reason) | OperationError::TrialUnfinished(reason) => reason,
-        OperationError::KeyTaken(what, id) => {
-            format!("{} {id} was made with this key and other options; use a new key", what.to_lowercase())
-        }
+        OperationError::KeyTaken(what, id) => key_taken(what, id),
         OperationError::TokenNameTaken(name) => format!("a live token is called {name}; rotate or revoke it"),
         OperationError::Forbidden(roles) => format!("this needs one of the roles {roles}"),
         OperationError::NeedsSharedControls => "this needs the right shared_controls".to_owned(),
@@ -203,6 +297,7 @@ pub(super) fn refusal(error: OperationError) -> StoreResult<CommandOutput> {
         OperationError::TooManyRuns => {
             format!("the tenant has {} unfinished runs; try again shortly", judge_relay_store::problems::runs::OPEN_MAX)
         }
+        OperationError::Service(why) => return Err(StoreError::refused(why)),
         OperationError::Store(error) => return Err(error),
     }))
 }

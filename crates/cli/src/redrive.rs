@@ -4,20 +4,19 @@ use std::collections::HashSet;
 use std::process::ExitCode;
 
 use clap::Args;
+use judge_relay_operations::Outcome;
 use judge_relay_operations::common::fields::parse_id;
-use judge_relay_operations::operator::dead_letters::{self, RedriveDeadLetters};
-use judge_relay_operations::operator::submissions::bulk::{self, Bulk, ChangeMany};
-use judge_relay_operations::operator::submissions::single;
-use judge_relay_operations::{Outcome, Session};
-use judge_relay_store::operator::redrive::Redriven;
+use judge_relay_operations::operator::dead_letters::RedriveDeadLetters;
 
+use super::backend::Backend;
+use super::backend::actions::Action;
 use super::bulk::{Line, all_dead_letters, apply, output};
-use super::conditions::{self, Conditions};
+use super::conditions::Conditions;
 use super::operation::{self, CommandOutput, Operation, refused};
 
 /// Which submissions.
 #[derive(Args)]
-#[command(after_help = operation::HELP)]
+#[command(after_help = operation::HELP_ANYWHERE)]
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
@@ -41,24 +40,16 @@ pub struct Arguments {
 
 /// Redrives the submissions and prints the outcome of each.
 pub(super) fn redrive(arguments: &Arguments) -> ExitCode {
-    let dry_run = Some(arguments.dry_run);
-    arguments.operation.operate(async |session| {
+    let Arguments { operation, ids, conditions, dry_run, .. } = arguments;
+    operation.operate_anywhere(async |backend| {
         if arguments.cause_class.is_some() {
-            return of_cause(session, arguments).await;
+            return of_cause(backend, arguments).await;
         }
-        let one = async |id| single::redrive(session, id).await;
-        let page =
-            async |selection, after| bulk::redrive(session, ChangeMany { selection, dry_run, after }.into()).await;
-        Ok(match apply(session, &arguments.ids, &arguments.conditions, one, page).await? {
-            Bulk::DryRun(found) => conditions::preview(&found, "redriven"),
-            Bulk::Page { answers, .. } => {
-                output("submission", answers.into_iter().map(|one| Line::of(one, Redriven::outcome)))
-            }
-        })
+        Ok(apply(backend, Action::Redrive, ids, conditions, *dry_run).await?.output(Action::Redrive))
     })
 }
 
-async fn of_cause(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
+async fn of_cause(backend: Backend<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
     if arguments.conditions.has_more_than_problem() {
         return Ok(refused(
             "give either --cause-class or conditions, not both; only --problem goes with it".to_owned(),
@@ -72,9 +63,9 @@ async fn of_cause(session: Session<'_>, arguments: &Arguments) -> Outcome<Comman
         before: None,
         dry_run: Some(arguments.dry_run),
     };
-    let answers = all_dead_letters(async || dead_letters::redrive(session, command.clone().into()).await).await?;
+    let answers = all_dead_letters(async || backend.redrive_dead_letters(&command).await).await?;
     // A submission can have several dead letters.
     let mut listed = HashSet::new();
-    let lines = answers.into_iter().filter_map(|answer| Some(Line::of_dead_letter(answer.submission_id?, answer)));
+    let lines = answers.into_iter().filter_map(|one| Some(Line::new(one.submission_id?, &one.outcome, one.reason)));
     Ok(output("submission", lines.filter(|line| listed.insert(line.id))))
 }

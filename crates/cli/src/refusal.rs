@@ -17,6 +17,7 @@ const RENAMED: &[(&str, &str)] = &[
     ("$.selection.scope.course", "--course"),
     ("$.selection.stuck_seconds", "--stuck"),
     ("$.selection.user_id", "--user"),
+    ("header Idempotency-Key", "--idempotency-key"),
 ];
 
 /// One line for each problem.
@@ -29,7 +30,7 @@ fn option(path: &str) -> String {
     if let Some((_, option)) = RENAMED.iter().find(|(field, _)| *field == path) {
         return (*option).to_owned();
     }
-    let Some(path) = path.strip_prefix("$.selection.").or_else(|| path.strip_prefix("$.")) else {
+    let Some(path) = ["$.selection.", "$.", "query "].iter().find_map(|prefix| path.strip_prefix(prefix)) else {
         return path.to_owned();
     };
     let (field, inner) = path.split_at(path.find(['.', '[']).unwrap_or(path.len()));

@@ -8,30 +8,29 @@ use judge_relay_base::visible;
 use judge_relay_judging::problem::difference::Change;
 use judge_relay_operations::common::creation::Created;
 use judge_relay_operations::common::fields::parse_id;
-use judge_relay_operations::operator::rejudge::{Rejudge, Rejudged, below_patch};
-use judge_relay_operations::operator::rejudge_batches::{
-    self as batches, ApplyBatch, BatchPreview, CancelItems, CreateBatch, OPEN_DEFAULT, OPEN_MAX,
-};
-use judge_relay_operations::reports::submissions::selection::{resolve, resolve_all};
-use judge_relay_operations::{InvalidField, Outcome, Session};
+use judge_relay_operations::operator::preview::PreviewAnswer;
+use judge_relay_operations::operator::rejudge::Rejudge;
+use judge_relay_operations::operator::rejudge_batches::{ApplyBatch, CancelItems, CreateBatch, OPEN_DEFAULT, OPEN_MAX};
+use judge_relay_operations::{InvalidField, Outcome};
 use judge_relay_store::operator::rejudge::Priority;
 use judge_relay_store::operator::rejudge_batches::differences::{CHANGES, DifferenceFilter};
 use judge_relay_store::operator::rejudge_batches::items::{self, Item, ItemFilter};
 use judge_relay_store::operator::rejudge_batches::repeats::REPEAT_MAX;
-use judge_relay_store::operator::rejudge_batches::{self as store, BatchRow, Control};
+use judge_relay_store::operator::rejudge_batches::{BatchRow, Control};
 use judge_relay_store::reports::selection::{Count, Selection};
 use uuid::Uuid;
 
+use super::backend::Backend;
 use super::conditions::{self, Conditions};
-use super::operation::{self, CommandOutput, Operation, operate_again, table};
+use super::operation::{self, CommandOutput, Operation, table};
 use super::refusal::describe;
 use super::scores::with_score;
 use super::values::{self, VerdictName};
-use super::{rejudge_wait, submit};
+use super::{bulk, rejudge_wait, submit};
 
 /// The arguments of the command.
 #[derive(Args)]
-#[command(after_help = operation::HELP)]
+#[command(after_help = operation::HELP_ANYWHERE)]
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
@@ -159,8 +158,10 @@ impl How {
     fn command(&self) -> Outcome<Rejudge> {
         let read = |file: &std::path::PathBuf| {
             let bytes = std::fs::read(file).map_err(|error| format!("{} cannot be read: {error}", file.display()))?;
-            serde_json::from_slice(super::without_byte_order_mark(&bytes))
-                .map_err(|error| format!("must be JSON: {error}"))
+            let patch: Option<_> = serde_json::from_slice(super::without_byte_order_mark(&bytes))
+                .map_err(|error| format!("must be JSON: {error}"))?;
+            // A request would take null for no patch, and rejudge with the old tests.
+            patch.ok_or_else(|| "must be a JSON object".to_owned())
         };
         let patch =
             self.patch.as_ref().map(read).transpose().map_err(|rule| vec![InvalidField::new("--patch", rule)])?;
@@ -218,12 +219,12 @@ struct Report {
 
 impl Report {
     /// Shows the batch as it is now, or after the wait.
-    async fn on(&self, session: Session<'_>, batch: BatchRow) -> Outcome<CommandOutput> {
+    async fn on(&self, backend: Backend<'_>, batch: BatchRow) -> Outcome<CommandOutput> {
         if !self.wait {
             return Ok(show(batch));
         }
-        let batch = rejudge_wait::until_stopped(session, batch.id).await?;
-        let failure = rejudge_wait::failure(session.tenant, &batch);
+        let batch = rejudge_wait::until_stopped(backend, batch.id).await?;
+        let failure = rejudge_wait::failure(backend.tenant(), &batch);
         if let Some(why) = &failure {
             err!("judge-relay: {why}");
         }
@@ -256,50 +257,51 @@ struct DifferenceConditions {
 
 /// Runs the subcommand.
 pub(super) fn rejudge(arguments: &Arguments) -> ExitCode {
-    let listed = |items: Vec<Item>| arguments.operation.long_list(&items, || item_table(&items));
-    arguments.operation.operate(async |session| match &arguments.verb {
+    let list_items = async |backend: Backend<'_>, id, state, conditions: &DifferenceConditions| {
+        let DifferenceConditions { change, old_verdict, new_verdict, user_id, problem_id, language } =
+            conditions.clone();
+        let conditions = DifferenceFilter { change, old_verdict, new_verdict, user_id, problem_id, language };
+        let items = backend.batch_items(id, &ItemFilter { state, conditions }).await?;
+        Ok(arguments.operation.long_list(&items, || item_table(&items)))
+    };
+    arguments.operation.operate_anywhere(async |backend| match &arguments.verb {
         Verb::Submission { id, how, idempotency_key, wait } => {
-            one(session, id, how, idempotency_key.as_deref(), *wait).await
+            one(backend, id, how, idempotency_key.as_deref(), *wait).await
         }
-        Verb::Batch(batch) => create(session, batch).await,
+        Verb::Batch(batch) => create(backend, batch).await,
         Verb::List => {
-            let rows = store::list(session.pool, session.tenant, None, 100).await?;
+            let rows = backend.batches(100).await?;
             Ok(CommandOutput::of(&rows, batch_table(&rows), true))
         }
-        Verb::Show { id, report } => report.on(session, batches::read(session, *id).await?).await,
-        Verb::Pause { id } => batches::control(session, *id, Control::Pause).await.map(show),
-        Verb::Resume { id, report } => report.on(session, batches::control(session, *id, Control::Resume).await?).await,
-        Verb::Cancel { id } => batches::control(session, *id, Control::Cancel).await.map(show),
-        Verb::Diff { id, filter } => list_items(session, *id, None, filter.clone()).await.map(listed),
-        Verb::Items { id, state, filter } => {
-            list_items(session, *id, Some(state.clone()), filter.clone()).await.map(listed)
-        }
+        Verb::Show { id, report } => report.on(backend, backend.batch(*id).await?).await,
+        Verb::Pause { id } => backend.control_batch(*id, Control::Pause).await.map(show),
+        Verb::Resume { id, report } => report.on(backend, backend.control_batch(*id, Control::Resume).await?).await,
+        Verb::Cancel { id } => backend.control_batch(*id, Control::Cancel).await.map(show),
+        Verb::Diff { id, filter } => list_items(backend, *id, None, filter).await,
+        Verb::Items { id, state, filter } => list_items(backend, *id, Some(state.clone()), filter).await,
         Verb::CancelItems { id, submissions } => {
-            let ids = resolve_all(session, submissions).await?;
-            batches::cancel_items(session, *id, CancelItems { ids }.into()).await.map(show)
+            let ids = backend.resolve_all(submissions).await?;
+            backend.cancel_batch_items(*id, CancelItems { ids }).await.map(show)
         }
         Verb::Apply { id, except, only, leave_out_unfinished, report } => {
-            let except = Some(resolve_all(session, except).await?).filter(|ids| !ids.is_empty());
-            let only = Some(resolve_all(session, only).await?).filter(|ids| !ids.is_empty());
+            let except = Some(backend.resolve_all(except).await?).filter(|ids| !ids.is_empty());
+            let only = Some(backend.resolve_all(only).await?).filter(|ids| !ids.is_empty());
             let command = ApplyBatch { except, only, leave_out_unfinished: Some(*leave_out_unfinished) };
-            report.on(session, batches::apply(session, *id, command.into()).await?).await
+            report.on(backend, backend.apply_batch(*id, command).await?).await
         }
     })
 }
 
-async fn one(session: Session<'_>, id: &str, how: &How, key: Option<&str>, wait: bool) -> Outcome<CommandOutput> {
-    let (id, command, key) = (resolve(session, id).await?, how.command()?, values::idempotency_key(key));
-    let rejudge = async || {
-        judge_relay_operations::operator::rejudge::rejudge(session, id, command.clone().into(), key.clone()).await
-    };
-    let Rejudged { generation, .. } = operate_again(rejudge).await?;
+async fn one(backend: Backend<'_>, id: &str, how: &How, key: Option<&str>, wait: bool) -> Outcome<CommandOutput> {
+    let id = backend.resolve(id).await?;
+    let generation = backend.rejudge(id, &how.command()?, values::idempotency_key(key)).await?;
     let json = serde_json::json!({ "id": id, "generation": generation });
     let mut output = CommandOutput::of(&json, format!("submission {id} is rejudged as generation {generation}"), true);
     if wait {
-        let journey = submit::wait(session, id.0).await?;
-        submit::add_outcome(session, &journey, &mut output).await?;
+        let submission = submit::wait(backend, id.0).await?;
+        submit::add_outcome(&submission, &mut output);
         // A submission whose rejudge was cancelled is judged too, with its old verdict.
-        if journey.submission.verdict_generation < Some(generation.0) {
+        if submission.summary.verdict_generation < Some(generation) {
             err!("judge-relay: the rejudge was parked or cancelled, so there is no new verdict");
             output.is_done = false;
         }
@@ -307,9 +309,9 @@ async fn one(session: Session<'_>, id: &str, how: &How, key: Option<&str>, wait:
     Ok(output)
 }
 
-async fn create(session: Session<'_>, batch: &BatchArguments) -> Outcome<CommandOutput> {
+async fn create(backend: Backend<'_>, batch: &BatchArguments) -> Outcome<CommandOutput> {
     let Rejudge { priority, lane, patch, reason } = batch.how.command()?;
-    let ids = Some(resolve_all(session, &batch.ids).await?).filter(|ids| !ids.is_empty());
+    let ids = Some(backend.resolve_all(&batch.ids).await?).filter(|ids| !ids.is_empty());
     let command = CreateBatch {
         selection: Selection { ids, ..batch.conditions.selection() },
         patch,
@@ -322,83 +324,58 @@ async fn create(session: Session<'_>, batch: &BatchArguments) -> Outcome<Command
         include_queued: batch.include_queued,
         dry_run: Some(batch.dry_run),
     };
-    if !batch.dry_run && matches_nothing(session, &command).await {
+    if !batch.dry_run && matches_nothing(backend, &command).await {
         err!("{}", conditions::NO_MATCH);
     }
     let key = values::idempotency_key(batch.idempotency_key.as_deref());
-    Ok(match operate_again(async || batches::create(session, command.clone().into(), key.clone()).await).await? {
+    Ok(match backend.create_batch(&command, key).await? {
         Created::DryRun(found) => preview(found),
-        Created::Stored { row, .. } => batch.report.on(session, row).await?,
+        Created::Stored { row, .. } => batch.report.on(backend, row).await?,
     })
 }
 
 /// A replica selects the submissions of a batch later, so only a dry run can tell now. Its errors are left to the real
 /// command.
-async fn matches_nothing(session: Session<'_>, command: &CreateBatch) -> bool {
+async fn matches_nothing(backend: Backend<'_>, command: &CreateBatch) -> bool {
     let dry_run = CreateBatch { dry_run: Some(true), ..command.clone() };
-    let outcome = batches::create(session, dry_run.into(), values::idempotency_key(None)).await;
-    let Ok(Created::DryRun(BatchPreview { found, queued, .. })) = outcome else { return false };
-    let nothing = Count { count: 0, is_exact: true };
-    found.total == nothing && queued.is_none_or(|queued| !queued.included || queued.total == nothing)
+    let Ok(Created::DryRun(found)) = backend.create_batch(&dry_run, Ok(None)).await else { return false };
+    let has_queued = found.queued.is_some_and(|queued| queued.included && (queued.count > 0 || !queued.is_exact));
+    found.count == 0 && found.is_exact && !has_queued
 }
 
-fn preview(BatchPreview { found, queued, patch }: BatchPreview) -> CommandOutput {
-    let mut said = conditions::preview(&found, "rejudged");
-    said.json["cannot_be_rejudged"] = found.without_request.into();
-    if let Some(count @ 1..) = found.without_request {
-        let bound = if found.total.is_exact { "" } else { "At least " };
+fn preview(found: PreviewAnswer) -> CommandOutput {
+    let mut said = bulk::preview(&found, "rejudged");
+    said.json["cannot_be_rejudged"] = found.cannot_be_rejudged.into();
+    if let Some(count @ 1..) = found.cannot_be_rejudged {
+        let bound = if found.is_exact { "" } else { "At least " };
         said.text += &format!("\n{bound}{count} of them cannot be rejudged: they were imported without a source.");
     }
-    if let Some(check) = patch {
-        let problems: Vec<_> =
-            check.problems.iter().map(|one| serde_json::json!({ "path": one.path, "rule": one.rule })).collect();
+    if let Some(check) = found.patch {
+        let in_patch = |one: &InvalidField| InvalidField::new(one.path.replacen("$.patch", "$", 1), &one.rule);
+        let problems: Vec<_> = check.problems.iter().map(in_patch).collect();
         said.json["patch"] =
             serde_json::json!({ "checked": check.checked, "failed": check.failed, "problems": problems });
         said.text +=
             &format!("\n\nThe patch fits {} of the {} newest requests.", check.checked - check.failed, check.checked);
         if check.failed > 0 {
-            said.text += &format!(" The others would fail:\n{}", describe(&below_patch(check.problems)));
+            said.text += &format!(" The others would fail:\n{}", describe(&check.problems));
         }
     }
-    let Some(queued) = queued else { return said };
+    let Some(queued) = found.queued else { return said };
     let ids: Vec<Uuid> = queued.examples.iter().map(|row| row.id).collect();
     said.json["queued"] = serde_json::json!({
-        "count": queued.total.count, "is_exact": queued.total.is_exact, "included": queued.included, "examples": ids,
+        "count": queued.count, "is_exact": queued.is_exact, "included": queued.included, "examples": ids,
     });
-    if queued.total.count > 0 {
+    if queued.count > 0 {
         let effect = match queued.included {
             true => "They are included; --include-queued=false leaves them out.",
             false => "They are not included; --include-queued rejudges them, too.",
         };
-        let (count, list) = (conditions::number(queued.total), conditions::submissions(&queued.examples));
+        let count = conditions::number(Count { count: queued.count, is_exact: queued.is_exact });
+        let list = conditions::submissions(&queued.examples);
         said.text += &format!("\n\nStill queued with the old tests: {count}\n{effect}\n\n{list}");
     }
     said
-}
-
-/// Lists all matching items, page by page. Without a state, those are the differences.
-async fn list_items(
-    session: Session<'_>,
-    id: Uuid,
-    state: Option<String>,
-    conditions: DifferenceConditions,
-) -> Outcome<Vec<Item>> {
-    const PAGE: i64 = 1_000;
-    let DifferenceConditions { change, old_verdict, new_verdict, user_id, problem_id, language } = conditions;
-    let filter = ItemFilter {
-        state,
-        conditions: DifferenceFilter { change, old_verdict, new_verdict, user_id, problem_id, language },
-    };
-    let mut found: Vec<Item> = Vec::new();
-    loop {
-        let after = found.last().map(|row| row.submission_id);
-        let page = batches::items(session, id, &filter, after, PAGE).await?;
-        let is_last = page.len() < usize::try_from(PAGE).unwrap_or(usize::MAX);
-        found.extend(page);
-        if is_last {
-            return Ok(found);
-        }
-    }
 }
 
 fn item_table(items: &[Item]) -> String {

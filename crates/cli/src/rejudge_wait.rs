@@ -1,27 +1,23 @@
 //! The option `--wait` of `rejudge`: waits until only an operator can take a batch further.
 
+use judge_relay_operations::Outcome;
 use judge_relay_operations::common::shell;
-use judge_relay_operations::operator::rejudge_batches;
-use judge_relay_operations::{Outcome, Session};
 use judge_relay_protocol::states::BatchState;
-use judge_relay_store::operator::rejudge_batches::{self as store, BatchRow};
+use judge_relay_store::operator::rejudge_batches::BatchRow;
 use uuid::Uuid;
 
+use super::backend::Backend;
 use super::waiting;
 
 /// Returns the batch once it neither runs nor is being applied.
-pub(super) async fn until_stopped(session: Session<'_>, id: Uuid) -> Outcome<BatchRow> {
+pub(super) async fn until_stopped(backend: Backend<'_>, id: Uuid) -> Outcome<BatchRow> {
     err!("Waiting for batch {id}. Ctrl-C ends only the wait.");
-    let poll = async || match store::state(session.pool, session.tenant, id).await? {
-        Some(state) if state.is_any_of(&[BatchState::Running, BatchState::Applying]) => Ok(None),
-        _ => rejudge_batches::read(session, id).await.map(Some),
-    };
-    let show = shell::command(&format!("rejudge show {id}"), session.tenant);
+    let show = shell::command(&format!("rejudge show {id}"), backend.tenant());
     let text = format!(
         "The batch has not ended yet. `{show}` has its progress. If it makes none, see \
          `judge-relay status`."
     );
-    waiting::until_explained(poll, async || Ok(text.clone())).await
+    waiting::until_explained(async || backend.stopped_batch(id).await, async || Ok(text.clone())).await
 }
 
 /// Why a batch that has stopped is no success.

@@ -6,20 +6,20 @@ use std::process::ExitCode;
 use clap::Args;
 use judge_relay_judging::encoding::Encoding;
 use judge_relay_judging::languages::Extensions;
-use judge_relay_operations::delivery::languages::LanguageNames;
 use judge_relay_operations::delivery::submissions::from_file;
-use judge_relay_operations::problems::runs::{self, Run, RunInput, StartRun};
+use judge_relay_operations::problems::runs::{Run, RunInput, StartRun};
 use judge_relay_operations::reports::plain_text::text_of_details;
-use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
+use judge_relay_operations::{InvalidField, OperationError, Outcome};
 use serde_json::Value;
 use uuid::Uuid;
 
+use super::backend::Backend;
 use super::operation::{CommandOutput, Operation, refused, table};
 use super::{details, source_file, waiting};
 
 const HELP: &str = "\
 This command needs a running replica that uses `judge-relay judger` as its judge. Runs aren't counted anywhere and \
-don't produce events.
+don't produce events. It also works with JUDGE_RELAY_URL and JUDGE_RELAY_TOKEN instead of the database.
 
 Exit codes: 0 for any verdict, 1 if the run was rejected or failed, 2 if the command line is invalid.";
 
@@ -106,17 +106,16 @@ impl Arguments {
 }
 
 pub(super) fn run(arguments: &Arguments) -> ExitCode {
-    arguments.operation.operate(async |session| {
-        let command = match arguments.to_command(&from_file::extensions(session.pool).await?) {
+    arguments.operation.operate_anywhere(async |backend| {
+        let command = match arguments.to_command(&backend.languages().await?.into_extensions()) {
             Ok(command) => command,
             Err(why) => return Ok(refused(why)),
         };
-        let languages = LanguageNames::read(session.pool).await?;
-        match runs::start(session, command.into(), &languages).await {
+        match backend.start_run(command).await {
             Err(OperationError::Invalid(problems)) => {
                 Err(OperationError::Invalid(problems.into_iter().map(by_option).collect()))
             }
-            started => Ok(output(&wait(session, started?).await?)),
+            started => Ok(output(&wait(backend, started?).await?)),
         }
     })
 }
@@ -134,8 +133,8 @@ fn by_option(problem: InvalidField) -> InvalidField {
     InvalidField::new(option, problem.rule)
 }
 
-async fn wait(session: Session<'_>, id: Uuid) -> Outcome<Run> {
-    let poll = async || Ok(Some(runs::read(session, id).await?).filter(|run| run.state.is_final()));
+async fn wait(backend: Backend<'_>, id: Uuid) -> Outcome<Run> {
+    let poll = async || Ok(Some(backend.poll_run(id).await?).filter(|run| run.state.is_final()));
     let text = format!("Run {id} has not ended yet. `judge-relay status` shows whether judging is held up.");
     waiting::until_explained(poll, async || Ok(text.clone())).await
 }
@@ -146,8 +145,11 @@ fn output(run: &Run) -> CommandOutput {
         lines.push(format!("the run has failed: {}", failure.reason));
         lines.extend(failure.detail.clone());
     }
-    let mut output =
-        CommandOutput::of(run, lines.join("\n") + &text_of_details(&run.details, table), run.failure.is_none());
+    let mut output = CommandOutput::of(
+        &run.clone().without_details(),
+        lines.join("\n") + &text_of_details(&run.details, table),
+        run.failure.is_none(),
+    );
     details::add_checker_failure(run.checker_failure.as_ref(), &mut output);
     output
 }

@@ -6,14 +6,15 @@ use std::process::ExitCode;
 use clap::{ArgGroup, Args};
 use judge_relay_operations::common::fields::parse_id;
 use judge_relay_operations::reports::results::ResultFilter;
-use judge_relay_operations::reports::sources::{Export, Extent};
+use judge_relay_operations::reports::sources::{Extent, Totals};
 
 use super::deadline::Deadline;
 use super::operation::{CommandOutput, Operation, refused};
 use super::output::write_new;
 
 const HELP: &str = "\
-This command reads directly from the database and records the export in the audit log.
+This command calls the service if you set JUDGE_RELAY_URL and JUDGE_RELAY_TOKEN. Otherwise, it reads directly from \
+the database. The export is recorded in the audit log.
 
 Exit codes: 0 on success, 1 if the request was rejected, 2 if the command line is invalid.";
 
@@ -56,12 +57,16 @@ pub(super) fn sources(arguments: &Arguments) -> ExitCode {
     };
     let path = &arguments.file;
     let shown = path.display();
-    arguments.operation.operate(async |session| {
+    arguments.operation.operate_anywhere(async |backend| {
         if path != Path::new("-") && path.exists() {
             return Ok(refused(format!("{shown} exists; name another file")));
         }
         let extent = if arguments.all { Extent::All } else { Extent::Counted };
-        let (zip, totals) = Export::begin(session, &filter, extent).await?.into_file(session).await?;
+        let zip = backend.sources(&filter, extent).await?;
+        let totals = match Totals::of(&zip) {
+            Ok(totals) => totals,
+            Err(error) => return Ok(refused(format!("the zip is incomplete: {error}; rerun the command"))),
+        };
         if let Err(error) = write_new(path, zip) {
             return Ok(refused(format!("{shown} cannot be written: {error}; name another file")));
         }

@@ -3,69 +3,47 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::parser::ValueSource;
-use clap::{ArgMatches, Args, Command, FromArgMatches};
+use clap::Args;
 use judge_relay_base::visible;
+use judge_relay_operations::Outcome;
+use judge_relay_operations::common::api_client::Request;
 use judge_relay_operations::reports::status::{Facts, Notice, StoreFacts, incidents};
 use judge_relay_protocol::Destination;
-use judge_relay_protocol::controller::judge::JudgeKind;
+use judge_relay_protocol::controller::Availability;
+use judge_relay_protocol::controller::report::Judger;
 use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::db::locks;
+use judge_relay_store::delivery::controller::status::ControllerStatus;
+use judge_relay_store::delivery::lanes::LaneReport;
 use judge_relay_store::operator::dead_letters::TenantScope;
 use judge_relay_store::recovery::reconciliation::{self, CountsByKind, ReconciliationCounts};
 use judge_relay_store::reports::gauges;
 use judge_relay_store::{Pool, StoreResult};
 use judge_relay_stream::Streams;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::operation::{CommandOutput, Operation, table};
+use super::service::Service;
 
 const HELP: &str = "\
 This command reads directly from the database, so it works even when the service isn't running. If you set \
 REDIS_URL, it also reports an outdated PostgreSQL server and any replicas that can't write to the database. Unless \
 you use --tenant, it also shows the urgent notices for all other tenants.
 
-Exit codes: 0 if nothing is urgent, 1 if something is urgent or the database doesn't respond, 2 if the command line \
-is invalid.";
+With JUDGE_RELAY_URL and JUDGE_RELAY_TOKEN, it shows what GET /v1/status returns instead. That response lists every \
+notice separately and leaves out the backlog, the processes and the counts. Only the environment's administrator sees \
+the notices for other tenants.
+
+Exit codes: 0 if nothing is urgent, 1 if something is urgent or the database or service doesn't respond, 2 if the \
+command line is invalid.";
 const LOCK_SEARCH_LIMIT: Duration = Duration::from_secs(5);
 
 /// Only the common options.
 #[derive(Args)]
 #[command(after_help = HELP)]
 pub struct Arguments {
-    // This comes first, because `Operation` takes its values out of the matches.
-    #[command(flatten)]
-    tenants: Tenants,
     #[command(flatten)]
     operation: Operation,
-}
-
-/// Whether the command line has `--tenant`. Its value cannot tell, because it has a default.
-#[derive(PartialEq, Eq)]
-enum Tenants {
-    Named,
-    All,
-}
-
-impl FromArgMatches for Tenants {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Tenants, clap::Error> {
-        Ok(if matches.value_source("tenant") == Some(ValueSource::CommandLine) { Tenants::Named } else { Tenants::All })
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        *self = Tenants::from_arg_matches(matches)?;
-        Ok(())
-    }
-}
-
-impl Args for Tenants {
-    fn augment_args(command: Command) -> Command {
-        command
-    }
-
-    fn augment_args_for_update(command: Command) -> Command {
-        command
-    }
 }
 
 /// A snapshot of the whole service.
@@ -78,9 +56,46 @@ struct Status {
     facts: Facts,
 }
 
+/// What the text shows of the response to `GET /v1/status`.
+#[derive(Deserialize)]
+struct ServiceStatus {
+    store_answers: bool,
+    problems: Vec<ShownNotice>,
+    lanes: Option<Vec<Lane>>,
+    controller: Option<Judge>,
+}
+
+#[derive(Deserialize)]
+struct ShownNotice {
+    urgent: bool,
+    text: String,
+    advice: String,
+    detail: Option<String>,
+    cause: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct Lane {
+    name: String,
+    paused: bool,
+    /// Only the database tells.
+    waiting: Option<i64>,
+    in_flight: i64,
+}
+
+#[derive(Deserialize)]
+struct Judge {
+    state: Availability,
+    judgers: Option<Vec<Judger>>,
+    sandboxes: Option<Vec<SandboxStatus>>,
+}
+
 /// Prints the status.
-pub(super) fn status(arguments: &Arguments) -> ExitCode {
-    arguments.operation.run_unchecked(async |pool, streams| match look(pool, streams, arguments).await {
+pub(super) fn status(Arguments { operation }: &Arguments) -> ExitCode {
+    if operation.is_remote() {
+        return operation.call_service(ask);
+    }
+    operation.run_unchecked(async |pool, streams| match look(pool, streams, operation).await {
         Ok(said) => Ok(said),
         Err(error) => {
             let mut stores = StoreFacts::unreadable(pool, &error, LOCK_SEARCH_LIMIT).await;
@@ -88,14 +103,24 @@ pub(super) fn status(arguments: &Arguments) -> ExitCode {
                 stores.add_shared(streams).await;
             }
             let problems = stores.problems();
-            let text = problems_text(&problems).trim_end().to_owned();
+            let text = problems_text(&folded(&problems)).trim_end().to_owned();
             Ok(CommandOutput::of(&serde_json::json!({ "problems": problems }), text, false))
         }
     })
 }
 
-async fn look(pool: &Pool, streams: Option<&Streams>, arguments: &Arguments) -> StoreResult<CommandOutput> {
-    let Arguments { tenants, operation } = arguments;
+async fn ask(service: &Service) -> Outcome<CommandOutput> {
+    let answer = service.answer(Request::get("/v1/status")).await?;
+    let ServiceStatus { store_answers, mut problems, lanes, controller } = service.parse(&answer)?;
+    problems.sort_by_key(|problem| !problem.urgent);
+    let mut parts = vec![problems_text(&problems).trim_end().to_owned()];
+    parts.extend(lanes.as_deref().map(lanes_text));
+    parts.extend(controller.as_ref().map(judge_text));
+    let is_done = store_answers && problems.iter().all(|problem| !problem.urgent);
+    Ok(CommandOutput { json: answer.json(), text: parts.join("\n\n"), is_done })
+}
+
+async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> StoreResult<CommandOutput> {
     pool.connector().check_requirements().await?;
     locks::limit_waits(pool).await?;
     if let Some(refusal) = operation.unknown_tenant(pool).await? {
@@ -106,7 +131,7 @@ async fn look(pool: &Pool, streams: Option<&Streams>, arguments: &Arguments) -> 
     let ages =
         backlog.iter().filter(|row| Destination::named(&row.destination).is_lane()).map(|row| row.oldest_seconds);
     let mut facts = Facts::read(pool, whose, Some(ages.fold(0.0, f64::max))).await?;
-    if *tenants == Tenants::All {
+    if !operation.names_tenant() {
         facts.add_other_tenants(pool).await?;
     }
     if let Some(streams) = streams {
@@ -117,45 +142,72 @@ async fn look(pool: &Pool, streams: Option<&Streams>, arguments: &Arguments) -> 
     Ok(CommandOutput::of(&status, text(&status), is_well))
 }
 
-fn problems_text(problems: &[Notice]) -> String {
-    let problem = |problem: &Notice| {
+/// One notice for each incident.
+fn folded(notices: &[Notice]) -> Vec<ShownNotice> {
+    let shown = |Notice { urgent, text, advice, detail, cause, .. }| ShownNotice {
+        urgent,
+        text,
+        advice,
+        detail,
+        cause: cause.as_ref().map(ToString::to_string),
+    };
+    incidents(notices).into_iter().map(shown).collect()
+}
+
+fn problems_text(problems: &[ShownNotice]) -> String {
+    let problem = |problem: &ShownNotice| {
         let mark = if problem.urgent { "URGENT" } else { "note" };
-        let cause = problem.cause.as_ref().map(ToString::to_string);
         let indented = |line: &String| format!("        {}\n", visible::line(line));
-        let details: String = problem.detail.iter().chain(&cause).map(indented).collect();
+        let details: String = problem.detail.iter().chain(&problem.cause).map(indented).collect();
         format!("{mark:<8}{}\n{details}        {}\n", visible::line(&problem.text), visible::line(&problem.advice))
     };
     if problems.is_empty() {
         return "Nothing needs attention.\n".to_owned();
     }
-    incidents(problems).iter().map(problem).collect()
+    problems.iter().map(problem).collect()
 }
 
-fn text(status: &Status) -> String {
-    let problems = problems_text(&status.problems);
-    let lane = |lane: &judge_relay_store::delivery::lanes::LaneReport| {
-        let state = if lane.paused { "paused" } else { "open" };
-        vec![lane.name.clone(), state.to_owned(), lane.waiting.to_string(), lane.in_flight.to_string()]
+fn text(Status { problems, counts, facts }: &Status) -> String {
+    let lane = |&LaneReport { ref name, paused, waiting, in_flight, .. }| Lane {
+        name: name.clone(),
+        paused,
+        waiting: Some(waiting),
+        in_flight,
     };
-    let lanes: Vec<Vec<String>> = status.facts.lanes.iter().map(lane).collect();
-    let lanes = table(&["lane", "", "waiting", "at the judge"], &lanes);
-    let hosts: Vec<&str> = status.facts.processes.iter().map(|process| process.hostname.as_str()).collect();
+    let hosts: Vec<&str> = facts.processes.iter().map(|process| process.hostname.as_str()).collect();
     let processes = if hosts.is_empty() { "none".to_owned() } else { visible::line(&hosts.join(", ")) };
-    let controller = &status.facts.controller;
-    let state = controller.state.as_str();
-    let judgers = match (controller.judge, &controller.judgers) {
-        (JudgeKind::Heng, Some(all)) => {
+    let ControllerStatus { state, judgers, sandboxes, .. } = facts.controller.clone();
+    format!(
+        "{}\n{}\n\n{}\nprocesses: {processes}\n{}",
+        problems_text(&folded(problems)),
+        lanes_text(&Vec::from_iter(facts.lanes.iter().map(lane))),
+        judge_text(&Judge { state, judgers, sandboxes }),
+        reconciliation_counts(&counts.without_runs()) + &runs_text(&counts.runs)
+    )
+}
+
+fn lanes_text(lanes: &[Lane]) -> String {
+    let row = |lane: &Lane| {
+        let state = if lane.paused { "paused" } else { "open" };
+        let counts = lane.waiting.iter().chain([&lane.in_flight]).map(i64::to_string);
+        [lane.name.clone(), state.to_owned()].into_iter().chain(counts).collect()
+    };
+    let has_waiting = lanes.iter().all(|lane| lane.waiting.is_some());
+    let head: &[&str] =
+        if has_waiting { &["lane", "", "waiting", "at the judge"] } else { &["lane", "", "at the judge"] };
+    table(head, &Vec::from_iter(lanes.iter().map(row)))
+}
+
+fn judge_text(Judge { state, judgers, sandboxes }: &Judge) -> String {
+    match (sandboxes, judgers) {
+        (Some(sandboxes), _) => format!("{}judge: {state}", sandboxes_text(sandboxes)),
+        (None, Some(all)) => {
             let load: usize = all.iter().map(|judger| judger.load).sum();
             let capacity: usize = all.iter().map(|judger| judger.capacity).sum();
-            format!("; {} workers are holding {load} jobs and can hold up to {capacity}", all.len())
+            format!("judge: {state}; {} workers are holding {load} jobs and can hold up to {capacity}", all.len())
         }
-        _ => String::new(),
-    };
-    let sandboxes = controller.sandboxes.as_deref().map_or_else(String::new, sandboxes_text);
-    format!(
-        "{problems}\n{lanes}\n\n{sandboxes}judge: {state}{judgers}\nprocesses: {processes}\n{}",
-        reconciliation_counts(&status.counts.without_runs()) + &runs_text(&status.counts.runs)
-    )
+        (None, None) => format!("judge: {state}"),
+    }
 }
 
 fn sandboxes_text(sandboxes: &[SandboxStatus]) -> String {

@@ -1,32 +1,22 @@
 //! `submissions`: lists, counts, finds, creates and shows submissions.
 
 use std::process::ExitCode;
-use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use judge_relay_judging::problem::scoring::rounded;
+use judge_relay_operations::Outcome;
 use judge_relay_operations::common::fields::parse_id;
 use judge_relay_operations::common::shell;
-use judge_relay_operations::reports::submissions::SubmissionSummary;
-use judge_relay_operations::reports::submissions::current_status::{CurrentStatus, current_status};
-use judge_relay_operations::reports::submissions::history::{Happened, TimelineEvent, timeline};
-use judge_relay_operations::reports::submissions::judgings::{self, Judging};
-use judge_relay_operations::reports::submissions::selection::{filter, resolve, resolve_all};
-use judge_relay_operations::{OperationError, Outcome, Session};
-use judge_relay_protocol::SubmissionId;
-use judge_relay_protocol::heng::request::Warning;
+use judge_relay_operations::reports::submissions::history::{Happened, TimelineEvent};
+use judge_relay_operations::reports::submissions::judgings::Judging;
+use judge_relay_operations::reports::submissions::{SubmissionAnswer, SubmissionSummary};
 use judge_relay_protocol::states::DeliveryState;
-use judge_relay_store::Pool;
 use judge_relay_store::delivery::submissions::tenant_problem;
-use judge_relay_store::events::webhooks::deliveries::{self, SubmissionWebhook};
-use judge_relay_store::operator::rejudge;
-use judge_relay_store::reports::journey;
-use judge_relay_store::reports::search::{Search, Terms};
-use judge_relay_store::reports::selection::{self, Selection};
+use judge_relay_store::events::webhooks::deliveries::SubmissionWebhook;
 use serde::Serialize;
-use serde_json::json;
 use uuid::Uuid;
 
+use super::backend::Backend;
 use super::conditions::{self, Conditions, number};
 use super::confirmation::Confirmation;
 use super::operation::{self, CommandOutput, Operation, table, time};
@@ -34,7 +24,7 @@ use super::{details, scores, webhooks};
 
 /// The arguments of the command.
 #[derive(Args)]
-#[command(after_help = operation::HELP)]
+#[command(after_help = operation::HELP_ANYWHERE)]
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
@@ -52,8 +42,8 @@ enum Verb {
         #[command(flatten)]
         conditions: Box<Conditions>,
         /// The maximum number of rows to show.
-        #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
-        limit: i64,
+        #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u16).range(1..=10_000))]
+        limit: u16,
         /// Continue after this submission. To get the next page, pass the last ID on the previous one.
         #[arg(long, value_name = "ID", value_parser = parse_id)]
         after: Option<String>,
@@ -124,121 +114,89 @@ pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
     {
         error.exit();
     }
-    arguments.operation.operate(async |session @ Session { pool, tenant, .. }| match &arguments.verb {
+    arguments.operation.operate_anywhere(async |backend| match &arguments.verb {
         Verb::List { conditions, limit, after } => {
-            let mut conditions = conditions.selection();
-            // A list finds these two faster through the search index.
-            let (text, language) = (conditions.search.take(), conditions.language.take());
-            let terms = Terms { text: text.filter(|text| !text.is_empty()), language };
-            let after = resolve_all(session, after.as_slice()).await?.pop();
-            list(pool, tenant, &filter(session, conditions).await?, &terms, *limit, after).await
+            let after = backend.resolve_all(after.as_slice()).await?.pop();
+            let listed = backend.submissions(conditions.selection(), (*limit).into(), after).await?;
+            if listed.is_indexing {
+                err!("The running replicas are still building the search index, so matches may be missing.");
+            }
+            Ok(list(&listed.rows))
         }
         Verb::Count(conditions) => {
-            let count = selection::count(pool, tenant, &filter(session, conditions.selection()).await?).await?;
+            let count = backend.count_submissions(conditions.selection()).await?;
             Ok(CommandOutput::of(&count, number(count), true))
         }
-        Verb::Find { text, after } => find(pool, tenant, text, *after).await,
-        Verb::Submit(submit) => match tenant_problem(tenant) {
+        Verb::Find { text, after } => {
+            let (rows, next) = backend.find_submissions(text, *after).await?;
+            if let Some(next) = next {
+                err!("The search stopped at its limit. Continue it with --after {next}");
+            }
+            Ok(list(&rows))
+        }
+        Verb::Submit(submit) => match tenant_problem(backend.tenant()) {
             Some(rule) => Ok(operation::refused(format!("--tenant {rule}"))),
-            None if submit.has_hand_ins() => super::submit_folder::submit(session, submit).await,
-            None => super::submit::submit(session, submit).await,
+            None if submit.has_hand_ins() => {
+                super::submit_folder::submit(backend.database("submitting a folder or a zip")?, submit).await
+            }
+            None => super::submit::submit(backend, submit).await,
         },
-        Verb::Import(import) => Ok(super::import::import(pool, tenant, import).await?),
-        Verb::Imports => Ok(super::import::runs(pool, tenant).await?),
-        Verb::UndoImport { run, confirmation } => super::import::undo(session, *run, *confirmation).await,
-        Verb::Show(options) => show(session, options).await,
+        Verb::Import(import) => {
+            Ok(super::import::import(backend.database("an import")?.pool, backend.tenant(), import).await?)
+        }
+        Verb::Imports => {
+            Ok(super::import::runs(backend.database("the list of imports")?.pool, backend.tenant()).await?)
+        }
+        Verb::UndoImport { run, confirmation } => {
+            super::import::undo(backend.database("undoing an import")?, *run, *confirmation).await
+        }
+        Verb::Show(options) => show(backend, options).await,
     })
 }
 
-async fn find(pool: &Pool, tenant: &str, text: &str, after: Option<Uuid>) -> Outcome<CommandOutput> {
-    let found = selection::look_up(pool, tenant, text, after).await?;
-    if let Some(next) = found.next {
-        err!("The search stopped at its limit. Continue it with --after {next}");
-    }
-    list(pool, tenant, &Selection { ids: Some(found.ids), ..Selection::default() }, &Terms::default(), FOUND_MAX, None)
-        .await
-}
-
-/// Maximum number of search results.
-const FOUND_MAX: i64 = 200;
-
-/// Keeps reading when a page is short although more rows may match.
-async fn list(
-    pool: &Pool,
-    tenant: &str,
-    selection: &Selection,
-    terms: &Terms,
-    limit: i64,
-    before: Option<Uuid>,
-) -> Outcome<CommandOutput> {
-    let search = Search::start(pool, tenant, terms, Duration::MAX).await?;
-    if search.is_indexing {
-        err!("The running replicas are still building the search index, so matches may be missing.");
-    }
-    let rows = search.page(selection, before, limit, Duration::MAX).await?.rows;
-    let text = conditions::submissions(&rows);
-    let rows: Vec<SubmissionSummary> = rows.into_iter().map(SubmissionSummary::from).collect();
-    Ok(CommandOutput::of(&rows, text, true))
+fn list(rows: &[SubmissionSummary]) -> CommandOutput {
+    CommandOutput::of(&rows, conditions::submissions(rows), true)
 }
 
 /// A submission as the API shows it, and its webhooks.
 #[derive(Serialize)]
 struct Story {
     #[serde(flatten)]
-    summary: SubmissionSummary,
-    attempts_used: i32,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    problem_version: Option<i32>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    newer_problem_version: Option<i32>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<Warning>,
-    #[serde(rename = "where")]
-    place: CurrentStatus,
-    timeline: Vec<TimelineEvent>,
+    submission: SubmissionAnswer,
     judgings: Vec<Judging>,
     webhooks: Vec<SubmissionWebhook>,
 }
 
-async fn show(session: Session<'_>, options: &Show) -> Outcome<CommandOutput> {
-    let Session { pool, tenant, .. } = session;
-    let id = resolve(session, &options.id).await?.0;
-    let journey = journey::journey(pool, tenant, id).await?.ok_or(OperationError::NotFound("submission"))?;
+async fn show(backend: Backend<'_>, options: &Show) -> Outcome<CommandOutput> {
+    let id = backend.resolve(&options.id).await?.0;
     let mut story = Story {
-        summary: journey.submission.clone().into(),
-        attempts_used: journey.submission.attempts_used,
-        problem_version: journey.problem.as_ref().map(|version| version.number),
-        newer_problem_version: journey.problem.as_ref().and_then(|version| version.newer_number),
-        warnings: journey.warnings.clone(),
-        place: current_status(&journey),
-        timeline: timeline(&journey),
-        judgings: judgings::list(session, id).await?,
-        webhooks: deliveries::of_submission(pool, tenant, id).await?,
+        submission: backend.submission(id).await?,
+        judgings: backend.judgings(id).await?,
+        webhooks: backend.webhooks_of(id).await?,
     };
-    story.place.add_webhooks(&story.webhooks);
-    let mut said = CommandOutput::of(&story, story.text(tenant), true);
-    details::add(session, &journey, &mut said).await?;
-    said.text += &format!("\n\n{}", history(&story.timeline, options.delivery));
-    said.json["imported_at"] = json!(journey.imported_at);
-    said.json["can_be_rejudged"] = json!(journey.has_request);
+    story.submission.place.add_webhooks(&story.webhooks);
+    let mut said = CommandOutput::of(&story, story.text(backend.tenant()), true);
+    details::add(&story.submission, &mut said);
+    said.text += &format!("\n\n{}", history(&story.submission.timeline, options.delivery));
     if options.request
-        && let Some((_, Some(text))) = rejudge::request(pool, tenant, SubmissionId(id)).await?
+        && let Some(text) = backend.request_text(id).await?
     {
         said.text.push_str(&format!("\n\nrequest:\n{text}"));
         said.json["request"] = serde_json::from_str(&text).unwrap_or_default();
     }
     if options.report {
-        let stored_report = journey::report_text(pool, tenant, id).await?.unwrap_or_default();
-        let stored_report: serde_json::Value = serde_json::from_str(&stored_report).unwrap_or_default();
-        said.text.push_str(&format!("\n\nreport:\n{stored_report}"));
-        said.json["report"] = stored_report;
+        let text = backend.report_text(id).await?.unwrap_or_default();
+        let report: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
+        said.text.push_str(&format!("\n\nreport:\n{report}"));
+        said.json["report"] = report;
     }
     Ok(said)
 }
 
 impl Story {
     fn text(&self, tenant: &str) -> String {
-        let Story { summary, place, .. } = self;
+        let SubmissionAnswer { summary, place, problem_version, newer_problem_version, warnings, .. } =
+            &self.submission;
         let mut verdict = summary.verdict.as_ref().map_or("none", |verdict| verdict.as_str()).to_owned();
         if let Some(groups) = &summary.groups {
             verdict += &format!(", score {}", scores::by_group(groups));
@@ -253,7 +211,7 @@ impl Story {
         let next_at = place.next_at.map(|at| format!(" (at the latest {})", time(at))).unwrap_or_default();
         let user = conditions::named(&summary.user_id, summary.user_name.as_deref());
         let problem = conditions::named(&summary.problem_id, summary.problem_name.as_deref());
-        let version = self.problem_version.map(|number| format!(" in version {number}")).unwrap_or_default();
+        let version = problem_version.map(|number| format!(" in version {number}")).unwrap_or_default();
         let external_id = summary.external_id.as_ref().map(|id| format!("external id {id}"));
         let language = summary.language.as_ref().map(|name| format!(", language {name}")).unwrap_or_default();
         let facts = [
@@ -263,8 +221,8 @@ impl Story {
             ("where", place.holder.to_string()),
             ("next", format!("{}{next_at}", place.next)),
         ];
-        let warnings = self.warnings.iter().map(|warning| ("warning", format!("{} {}", warning.path, warning.message)));
-        let changed = self.newer_problem_version.filter(|_| summary.verdict.is_some()).map(|number| {
+        let warnings = warnings.iter().map(|warning| ("warning", format!("{} {}", warning.path, warning.message)));
+        let changed = newer_problem_version.filter(|_| summary.verdict.is_some()).map(|number| {
             ("warning", format!("The problem has changed since this verdict. Its current version is {number}."))
         });
         let warnings = changed.into_iter().chain(warnings);

@@ -13,20 +13,16 @@ use judge_relay_grading::hand_ins::pattern::Pattern;
 use judge_relay_grading::output_file::{are_separate, has_place};
 use judge_relay_grading_operations::Origin;
 use judge_relay_judging::encoding::Encoding;
-use judge_relay_operations::delivery::lanes;
-use judge_relay_operations::delivery::submissions::body::read_submission;
-use judge_relay_operations::delivery::submissions::from_file::{self, Template, language_of, parse_option};
-use judge_relay_operations::delivery::submissions::submit;
-use judge_relay_operations::reports::submissions::current_status::current_status;
-use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
+use judge_relay_operations::delivery::submissions::from_file::{Template, language_of, parse_option};
+use judge_relay_operations::reports::submissions::SubmissionAnswer;
+use judge_relay_operations::{InvalidField, OperationError, Outcome};
 use judge_relay_protocol::submission::State;
-use judge_relay_store::delivery::live_status;
 use judge_relay_store::delivery::submissions::Mode;
-use judge_relay_store::reports::journey::{self, Journey};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::operation::{CommandOutput, again, operate_again, refused};
+use super::backend::Backend;
+use super::operation::{CommandOutput, operate_again, refused};
 use super::refusal::describe;
 use super::submit_folder::policy::PolicyOptions;
 use super::{details, source_file, waiting};
@@ -252,21 +248,16 @@ impl Arguments {
     }
 }
 
-pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
+pub(super) async fn submit(backend: Backend<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
     if is_archive(&arguments.file) && arguments.language.is_none() {
         return Ok(refused(arguments.why_no_folder()));
     }
-    let extensions = again(async || from_file::extensions(session.pool).await).await?;
+    let extensions = operate_again(async || backend.languages().await).await?.into_extensions();
     let body = match arguments.body_of_files(&extensions) {
         Ok(body) => body,
         Err(why) => return Ok(refused(why)),
     };
-    let key = arguments.key.clone().unwrap_or_else(|| Uuid::now_v7().to_string());
-    let stored = match read_submission(&body, &key, &lanes::names(session).await?) {
-        Ok(new) => operate_again(async || submit::submit(session, &new).await).await,
-        Err(problems) => Err(OperationError::Invalid(problems)),
-    };
-    let receipt = match stored {
+    let receipt = match backend.submit(&body, arguments.key.as_deref()).await {
         Err(OperationError::Invalid(problems)) => return Ok(arguments.refusal(&problems)),
         other => other?,
     };
@@ -278,42 +269,38 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
         format!("{kind} {}{}", receipt.id, if receipt.replayed { ", created earlier with this key" } else { "" });
     let mut output = CommandOutput::of(&receipt, text, true);
     if arguments.wait {
-        add_outcome(session, &wait(session, receipt.id.0).await?, &mut output).await?;
+        add_outcome(&wait(backend, receipt.id.0).await?, &mut output);
     }
     Ok(output)
 }
 
 /// Returns once only an operator can change the submission further.
-pub(super) async fn wait(Session { pool, tenant, .. }: Session<'_>, id: Uuid) -> Outcome<Journey> {
+pub(super) async fn wait(backend: Backend<'_>, id: Uuid) -> Outcome<SubmissionAnswer> {
     err!("Waiting for the verdict of submission {id}. Ctrl-C ends only the wait.");
-    let journey = async || journey::journey(pool, tenant, id).await?.ok_or(OperationError::NotFound("submission"));
-    let poll = async || match live_status::read(pool, id).await? {
-        Some((_, status)) if !status.is_final() && status.state != State::Parked => Ok(None),
-        _ => journey().await.map(Some),
-    };
+    let poll = async || if backend.has_settled(id).await? { backend.submission(id).await.map(Some) } else { Ok(None) };
     let explain = async || {
-        let status = current_status(&journey().await?);
+        let status = backend.submission(id).await?.place;
         Ok(format!("Submission {id} is held by {}. {}", status.holder, status.next))
     };
     waiting::until_explained(poll, explain).await
 }
 
-pub(super) async fn add_outcome(session: Session<'_>, journey: &Journey, output: &mut CommandOutput) -> Outcome<()> {
-    let row = &journey.submission;
+pub(super) fn add_outcome(submission: &SubmissionAnswer, output: &mut CommandOutput) {
+    let row = &submission.summary;
     output.json["state"] = json!(row.state);
     output.json["verdict"] = json!(row.verdict);
     let Some(verdict) = row.verdict.as_ref().filter(|_| row.state == State::Judged) else {
-        output.text += &format!("\n{}, held by {}", row.state, current_status(journey).holder);
-        details::add_checker_failure(journey.checker_failure().as_ref(), output);
+        output.text += &format!("\n{}, held by {}", row.state, submission.place.holder);
+        details::add_checker_failure(submission.checker_failure.as_ref(), output);
         output.is_done = false;
-        return Ok(());
+        return;
     };
     output.text += &format!("\nverdict: {verdict}");
-    if let Some(groups) = &row.group_scores {
+    if let Some(groups) = &row.groups {
         output.text += &format!("\nscore: {}", super::scores::by_group(groups));
         output.json["score"] = json!(row.score);
         output.json["max_score"] = json!(row.max_score);
         output.json["groups"] = json!(groups);
     }
-    details::add(session, journey, output).await
+    details::add(submission, output);
 }

@@ -138,13 +138,7 @@ async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
         }
         Verb::Make { name, role, options } => {
             let Options { shared_controls, expires_at, .. } = *options;
-            let new = NewToken {
-                name: name.clone(),
-                tenant: tenant.to_owned(),
-                role: (*role).into(),
-                shared_controls,
-                expires_at,
-            };
+            let new = NewToken { name: name.clone(), tenant: None, role: (*role).into(), shared_controls, expires_at };
             made(&tokens::create(session, AUTHORITY, new.into()).await?)
         }
         Verb::Set { name, options } => {

@@ -8,7 +8,7 @@ use std::process::Command;
 use anyhow::{Context, ensure};
 use clap::Subcommand;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use judge_relay_cli::{OperatorCommand, SYSTEM_FOLDER, err};
+use judge_relay_cli::{OperatorCommand, SYSTEM_FOLDER, err, has_service_url};
 use judge_relay_stack::{DATA_VARIABLE, DataFolder, Variables, quoted, temporary_files};
 
 const STORE_VARIABLES: [&str; 2] = ["DATABASE_URL", "REDIS_URL"];
@@ -78,7 +78,7 @@ fn works_on_an_installation(words: &[&str]) -> bool {
     match words {
         _ if words.contains(&"--help") || words.contains(&"-h") => false,
         ["check" | "health", ..] | ["drill", "installation", ..] => true,
-        [name, ..] => OperatorCommand::has_subcommand(name),
+        [name, ..] => OperatorCommand::has_subcommand(name) && !has_service_url(),
         [] => false,
     }
 }

@@ -27,7 +27,7 @@ use judge_relay_store::upkeep::retention::Keep;
 pub use read::Environment;
 use read::Reader;
 pub use stores::{DATABASE_URL, REDIS_URL};
-pub use values::{closest_variable, unknown_variable};
+pub use values::{TOKEN_VARIABLE, URL_VARIABLE, closest_variable, unknown_variable};
 pub use variables::{VARIABLE_GROUPS, Variable, VariableGroup, known_variables};
 pub use webhooks::{WebhookConfig, webhook_addresses};
 

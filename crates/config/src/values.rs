@@ -5,12 +5,17 @@ use strsim::normalized_damerau_levenshtein;
 use super::known_variables;
 
 const PREFIX: &str = "JUDGE_RELAY_";
+/// With these two, an operator command calls the service instead of using the database.
+pub const URL_VARIABLE: &str = "JUDGE_RELAY_URL";
+pub const TOKEN_VARIABLE: &str = "JUDGE_RELAY_TOKEN";
 
 /// A warning if the name resembles one of our variables but is unknown.
 pub fn unknown_variable(name: &str, value: &str) -> Option<String> {
     let names = || known_variables().map(|variable| variable.name).chain(crate::up::VARIABLES);
     if !name.starts_with(PREFIX)
-        || names().chain([judge_relay_base::kill_point::VARIABLE]).any(|known| known == name)
+        || names()
+            .chain([judge_relay_base::kill_point::VARIABLE, URL_VARIABLE, TOKEN_VARIABLE])
+            .any(|known| known == name)
         || is_service_link(name, value)
     {
         return None;

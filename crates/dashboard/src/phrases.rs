@@ -23,6 +23,7 @@ fn wording(text: Text, language: Language) -> &'static str {
         Text::StageText(key) => stage::wording(key),
         Text::HistoryText(key) => history::wording(key),
         Text::ActorJob(key) => actors::wording(key),
+        Text::Received => return text.english(),
     };
     match (language, row) {
         (Language::English, [worded, _]) | (Language::Chinese, [.., worded]) => worded,

@@ -4,11 +4,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
-use hyper::body::Incoming;
+use hyper::body::{Body, Incoming};
 use hyper::header::CONTENT_LENGTH;
 use hyper::http::request::Builder;
 use hyper::{Method, Response};
+use hyper_util::client::legacy::Client;
+use hyper_util::client::legacy::connect::Connect;
 use judge_relay_base::tls::{TlsCause, TlsFailure, with_hangup_hint};
+use tower::BoxError;
 
 use crate::{HttpClient, RequestError, root_cause};
 
@@ -53,16 +56,25 @@ impl From<&RequestError> for ExchangeError {
 /// Sends the request once, and waits up to `limit` for the head of the answer.
 pub async fn send(
     client: &HttpClient,
-    mut request: Builder,
+    request: Builder,
     body: impl Into<Bytes>,
     limit: Duration,
 ) -> Result<Response<Incoming>, ExchangeError> {
-    let body = body.into();
+    send_body(client, request, Full::new(body.into()), limit).await
+}
+
+/// The same with any client and body. `limit` includes the time to send the body.
+pub async fn send_body<RequestBody: Body<Data = Bytes, Error: Into<BoxError>> + Send + Unpin + 'static>(
+    client: &Client<impl Connect + Clone + Send + Sync + 'static, RequestBody>,
+    mut request: Builder,
+    body: RequestBody,
+    limit: Duration,
+) -> Result<Response<Incoming>, ExchangeError> {
     // hyper states no length for an empty body, and some proxies refuse such a POST with 411.
-    if body.is_empty() && request.method_ref() == Some(&Method::POST) {
+    if body.is_end_stream() && request.method_ref() == Some(&Method::POST) {
         request = request.header(CONTENT_LENGTH, 0);
     }
-    let request = request.body(Full::new(body)).map_err(|error| ExchangeError::Invalid(error.to_string()))?;
+    let request = request.body(body).map_err(|error| ExchangeError::Invalid(error.to_string()))?;
     match tokio::time::timeout(limit, client.request(request)).await {
         Ok(Ok(answer)) => Ok(answer),
         Ok(Err(error)) => Err(ExchangeError::from(&error)),

@@ -2,6 +2,7 @@
 
 mod connector;
 mod exchange;
+mod proxy;
 
 use std::error::Error;
 use std::net::IpAddr;
@@ -11,15 +12,17 @@ use std::time::Duration;
 use bytes::Bytes;
 use connector::Failover;
 pub use connector::{NoAddress, addresses_of};
-pub use exchange::{ExchangeError, read_whole, send};
+pub use exchange::{ExchangeError, read_whole, send, send_body};
 use http_body_util::Full;
+use http_body_util::combinators::UnsyncBoxBody;
 use hyper::body::Body;
 use hyper_util::client::legacy;
 pub use hyper_util::client::legacy::Error as RequestError;
-use hyper_util::client::legacy::connect::HttpInfo;
+use hyper_util::client::legacy::connect::{Connect, HttpInfo};
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 pub use judge_relay_base::dns::{Resolver, resolve};
 use judge_relay_protocol::webhook::address::AddressPolicy;
+pub use proxy::Proxy;
 
 pub const USER_AGENT: &str = concat!("judge-relay/", env!("CARGO_PKG_VERSION"));
 /// Shorter than the idle timeouts of common servers: a request on a connection that the server is closing fails.
@@ -32,6 +35,8 @@ const BALANCED_TRIES: usize = 16;
 
 /// Its clones share one pool of connections. Dropping a request closes its connection.
 pub type HttpClient<RequestBody = Full<Bytes>> = legacy::Client<connector::Connector, RequestBody>;
+/// The same for a command, whose requests may pass through a proxy and stream their bodies.
+pub type CommandClient = legacy::Client<proxy::CommandConnector, UnsyncBoxBody<Bytes, std::io::Error>>;
 
 /// `connect_limit` covers the lookup, TCP and TLS. The caller limits the rest.
 pub fn http_client(
@@ -58,9 +63,16 @@ pub fn trusted_client_within<RequestBody: Body<Data = Bytes> + Send>(
 }
 
 /// Like [`trusted_client`], for a command that may send only one request: `connect_limit` begins after the lookup.
-pub fn command_client(connect_limit: Duration, tls: Arc<rustls::ClientConfig>) -> HttpClient {
-    let failover = Failover { waits_for_dns: true, ..Failover::default() };
-    pooled(connector::connector(AddressPolicy::any(), connect_limit, tls, resolve, failover), TRUSTED_KEEP_ALIVE)
+/// A `silence_limit` is as in [`balanced_client`].
+pub fn command_client(
+    connect_limit: Duration,
+    silence_limit: Option<Duration>,
+    tls: Arc<rustls::ClientConfig>,
+    proxy: Option<Proxy>,
+) -> CommandClient {
+    let failover = Failover { tries: 0, silence_limit, waits_for_dns: true };
+    let direct = connector::connector(AddressPolicy::any(), connect_limit, Arc::clone(&tls), resolve, failover);
+    pooled(proxy::through(proxy, direct, 2 * connect_limit, tls), TRUSTED_KEEP_ALIVE)
 }
 
 /// A client for replicas behind a load balancer, which may still give connections to a dead one.
@@ -87,10 +99,10 @@ pub fn trusted_client_at(
     pooled(connector::redirected(authorities, connect_limit, tls), TRUSTED_KEEP_ALIVE)
 }
 
-fn pooled<RequestBody: Body<Data = Bytes> + Send>(
-    connector: connector::Connector,
+fn pooled<Connector: Connect + Clone, RequestBody: Body<Data = Bytes> + Send>(
+    connector: Connector,
     keep_alive: Duration,
-) -> HttpClient<RequestBody> {
+) -> legacy::Client<Connector, RequestBody> {
     legacy::Client::builder(TokioExecutor::new())
         .pool_timer(TokioTimer::new())
         .pool_idle_timeout(keep_alive)

@@ -10,6 +10,6 @@ pub mod recovery;
 pub mod reports;
 pub mod upkeep;
 
-pub use common::error::{OperationError, Outcome, done};
+pub use common::error::{OperationError, Outcome, done, key_taken, no_such_name};
 pub use common::invalid::InvalidField;
 pub use common::session::Session;

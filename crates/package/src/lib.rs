@@ -25,6 +25,7 @@ mod source_text;
 mod spool;
 pub mod stored_zip;
 mod text;
+mod transfer;
 mod tree;
 mod unknown_keys;
 mod unusable_data;
@@ -49,6 +50,7 @@ pub use self::source_text::{InvalidFile, SourceText, decode_source};
 pub use self::spool::PackageFile;
 use self::spool::Spool;
 pub use self::text::as_test_data;
+pub use self::transfer::zip_for_service;
 use self::tree::Tree;
 pub use self::tree::unpack::unpack;
 

@@ -13,6 +13,7 @@ use serde_json::Value;
 use crate::checker_points::Signs;
 use crate::source_text::SourceText;
 use crate::spool::Spool;
+use crate::tree::listing::Listing;
 use crate::tree::{Tree, split_extension, split_folder, unreadable};
 use crate::{Error, line_markers, refuse, text};
 
@@ -136,9 +137,11 @@ pub fn jury_program(
         return Ok((program, Testlib::of(&tree.exact_text(&source.path, RESTORED_BYTES_MAX)?, false)));
     }
     let path = &source.path;
-    let is_on_disk = tree.is_local && tree.find(path).is_none();
-    let mut paster = Paster { tree, is_on_disk, signs, seen: BTreeSet::new(), bytes: 0, missing: BTreeSet::new() };
-    let Some(found) = paster.find(path) else { refuse!("the checker or interactor {path} is not among the files") };
+    let is_elsewhere = tree.find(path).is_none();
+    let outside = tree.outside(path).filter(|_| is_elsewhere);
+    let (files, name) = outside.as_ref().map_or((tree, path), |(files, name)| (files, name));
+    let mut paster = Paster::new(files, tree.is_local && is_elsewhere && outside.is_none(), signs);
+    let Some(found) = paster.find(name) else { refuse!("the checker or interactor {path} is not among the files") };
     let of_script = || is_script(tree, &found, &["python3"]).then_some("python");
     let Some(language) = language_of(&found).or_else(of_script) else {
         refuse!(
@@ -174,6 +177,18 @@ pub fn jury_program(
     Ok((Program { language: language.to_owned(), options, source: spool.add(&text)? }, testlib))
 }
 
+/// The absolute paths of a program's source on this machine, and of the headers that it includes.
+pub fn files_on_disk(path: &str) -> Result<BTreeSet<String>, Error> {
+    // This encoding reads any bytes. The upload itself rejects invalid ones.
+    let tree = Tree::of(Listing { zip: None, entries: Vec::new(), unreadable_name: None }, "latin1".parse().ok())?;
+    let mut signs = Signs::default();
+    let mut paster = Paster::new(&tree, true, &mut signs);
+    match paster.find(path) {
+        Some(source) if matches!(language_of(&source), Some("c" | "cpp")) => paster.paste(&source).map(|_| paster.seen),
+        source => Ok(BTreeSet::from_iter(source)),
+    }
+}
+
 struct Paster<'a> {
     tree: &'a Tree,
     /// The program is not a part of the problem's files.
@@ -184,7 +199,11 @@ struct Paster<'a> {
     missing: BTreeSet<String>,
 }
 
-impl Paster<'_> {
+impl<'a> Paster<'a> {
+    fn new(tree: &'a Tree, is_on_disk: bool, signs: &'a mut Signs) -> Paster<'a> {
+        Paster { tree, is_on_disk, signs, seen: BTreeSet::new(), bytes: 0, missing: BTreeSet::new() }
+    }
+
     fn find(&self, path: &str) -> Option<String> {
         if !self.is_on_disk {
             return self.tree.find(path);

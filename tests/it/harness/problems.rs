@@ -49,7 +49,7 @@ pub async fn upload_zip(
     let mut file = tempfile::tempfile().unwrap();
     file.write_all(zip).unwrap();
     let session = Session { pool, tenant, by: "the test", store_limit: PATIENCE };
-    let upload = Upload::begin(session, problem_id, options)?.keep_options(false);
+    let upload = Upload::begin(session.tenant, problem_id, options)?.keep_options(false);
     let upload = upload.demand(Demands { skips_trial: true, ..Demands::default() });
     upload.finish(session, Input::Uploaded(file), 256 << 20, (), std::future::pending()).await
 }

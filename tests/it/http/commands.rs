@@ -18,6 +18,7 @@ impl TestApp<ApiOnly> {
 #[actix::test]
 async fn the_same_key_and_body_are_the_same_command_and_another_body_is_refused() {
     let scene = scene().await;
+    scene.made("a").await;
     for path in [BATCHES, REPLAYS] {
         let body = json!({"selection": {"problem_id": "p"}, "reason": "new tests"});
         // The order of fields makes no difference.
@@ -53,8 +54,8 @@ async fn keys_of_two_tenants_are_two_keys() {
     let scene = scene().await;
     token_row(&scene.pool, "o", "other", "operator").await.expect("a token");
     for path in [BATCHES, REPLAYS] {
-        let first = scene.keyed(path, "k", &json!({"selection": {"problem_id": "p"}})).await;
-        let other = scene.post(path, "o", "k", &json!({"selection": {"problem_id": "q"}})).await;
+        let first = scene.keyed(path, "k", &json!({"selection": {"user_id": "u"}})).await;
+        let other = scene.post(path, "o", "k", &json!({"selection": {"user_id": "v"}})).await;
         assert_eq!((first.status, other.status), (201, 201), "{other:?}");
     }
 }

@@ -32,6 +32,7 @@ async fn the_link_to_parked_submissions_keeps_the_filter() {
 #[actix::test]
 async fn a_rejudge_without_a_reason_is_named_by_its_selection() {
     let scene = scene().await;
+    crate::harness::problems::upload_pairs(&scene.pool, "judge", "sum", &[("1", "1")]).await;
     let batch = json!({"selection": {"problem_id": "sum", "scope": {"contest": "final"}}, "shadow": true});
     assert_eq!(scene.act(OPERATOR, "/v1/admin/rejudge-batches", &batch).await.status, 201);
     scene.database.execute("update rejudge_batches set state = 'compared'").await;

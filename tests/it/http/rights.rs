@@ -361,7 +361,7 @@ impl Route {
             "rejudge-batches/{id}:resume" => "rejudge_batches set state = 'paused'",
             "rejudge-batches/{id}:apply" => "rejudge_batches set state = 'compared', is_shadow = true",
             "rejudge-batches/{id}/items:cancel" => "rejudge_batches set is_shadow = true",
-            "verifications/{id}:stop" => "verifications set finished_at = null",
+            path if path.contains("verifications") && path.ends_with(":stop") => "verifications set finished_at = null",
             "dead-letters:dismiss" => "dead_letters set generation = 1",
             "/v1/submissions/{id}:cancel" => {
                 "submissions set verdict_generation = null, verdict = null, counted_verdict = null, judged_at = null"

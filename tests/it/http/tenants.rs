@@ -112,7 +112,7 @@ async fn an_administrator_without_shared_controls_cannot_obtain_them() {
     let scene = scene().await;
     let admin = secret_of(&scene.act(ADMIN, TOKENS, &json!({"name": "ann", "tenant": "judge", "role": "admin"})).await);
     let refused = scene.act(&admin, PAUSE, &Value::Null).await.problem(403);
-    assert!(refused["detail"].as_str().unwrap().contains("set NAME --shared-controls"), "{refused}");
+    assert!(refused["detail"].as_str().unwrap().contains("PATCH /v1/admin/tokens/NAME"), "{refused}");
     let privileged = json!({"name": "new", "tenant": "judge", "role": "operator", "shared_controls": true});
     scene.act(&admin, TOKENS, &privileged).await.problem(403);
     set(&scene, &admin, "ann", json!({"shared_controls": true})).await.problem(403);

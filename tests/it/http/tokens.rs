@@ -166,10 +166,20 @@ async fn administrators_manage_their_own_tenant_and_nobody_else_manages_any() {
 }
 
 #[actix::test]
+async fn a_new_token_belongs_to_the_callers_tenant_by_default() {
+    let scene = api().await;
+    super::token_row(&scene.pool, "t-admin", "other", "admin").await.expect("a token");
+    let body = |name: &str| json!({"name": name, "role": "client"});
+    assert_eq!(make(&scene, "t-admin", &body("ci")).await.json()["tenant"], "other");
+    let chosen = scene.send("POST", "/v1/admin/tokens?tenant=other", ADMIN, &[], body("site").to_string()).await;
+    assert_eq!(chosen.json()["tenant"], "other");
+}
+
+#[actix::test]
 async fn every_problem_of_a_new_token_is_listed() {
     let scene = api().await;
     let answer = make(&scene, ADMIN, &json!({"name": "environment-admin", "role": "root", "secret": 1})).await;
-    assert_eq!(answer.paths(), ["$.secret", "$.name", "$.tenant", "$.role"]);
+    assert_eq!(answer.paths(), ["$.secret", "$.name", "$.role"]);
     delete(&scene, ADMIN, "%00").await.problem(404);
 }
 

@@ -160,10 +160,10 @@ async fn conditions_without_a_match_get_a_warning() {
     database.judged(new_submission("judged"), "Accepted").await;
     database.parked(new_submission("parked")).await;
     for command in ["exclude", "include", "redrive", "cancel --confirm", "rejudge batch"] {
-        for problem in ["porblem", "problem"] {
-            let output = run(&database, &words(&format!("{command} --problem {problem}")));
+        for user in ["uesr", "user"] {
+            let output = run(&database, &words(&format!("{command} --user {user}")));
             let warns = String::from_utf8_lossy(&output.stderr).contains("match no submission");
-            assert_eq!(warns, problem == "porblem", "{command} {problem}: {output:?}");
+            assert_eq!(warns, user == "uesr", "{command} {user}: {output:?}");
             assert!(!warns || output.status.success(), "{command}: {output:?}");
         }
     }

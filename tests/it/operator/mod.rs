@@ -6,5 +6,6 @@ mod dead_letters;
 mod habits;
 mod redrive;
 mod rejudge;
+mod remote;
 mod same_rules;
 mod user_changes;

@@ -6,7 +6,7 @@ mod reads;
 mod results;
 mod search;
 mod selection;
-mod sources;
+pub mod sources;
 mod stalls;
 mod statistics;
 mod status;

@@ -21,7 +21,7 @@ use crate::harness::seed::{TENANT, new_submission};
 use crate::http::{ADMIN, api, token_row, with};
 
 /// The texts of a zip by their paths; `None` if it does not open.
-pub(super) fn unpack(zip: &[u8]) -> Option<BTreeMap<String, String>> {
+pub fn unpack(zip: &[u8]) -> Option<BTreeMap<String, String>> {
     let archive = rawzip::ZipArchive::from_slice(zip).ok()?;
     let mut texts = BTreeMap::new();
     for header in archive.entries() {
@@ -59,7 +59,7 @@ async fn begin(session: Session<'_>, extent: Extent) -> Outcome<Export> {
 }
 
 pub(super) async fn export(session: Session<'_>, extent: Extent) -> BTreeMap<String, String> {
-    let (mut file, _) = begin(session, extent).await.unwrap().into_file(session).await.unwrap();
+    let mut file = begin(session, extent).await.unwrap().into_file(session).await.unwrap();
     let mut zip = Vec::new();
     file.read_to_end(&mut zip).unwrap();
     unpack(&zip).unwrap()

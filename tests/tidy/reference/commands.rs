@@ -13,8 +13,9 @@ You can also read about any command by running it with `--help`. If an environme
 you can set the variable instead of passing the option.";
 
 const OPERATOR_COMMANDS: &str = "\
-Operator commands need access to the database. If you use `judge-relay up`, set `JUDGE_RELAY_DATA` to its data folder.
-Otherwise, set `DATABASE_URL`. Unless its own section says otherwise, the following applies to each operator command.";
+To give the operator commands access to the database, set `DATABASE_URL`. If you use `judge-relay up`, set
+`JUDGE_RELAY_DATA` to its data folder instead. Many of them also work [with a URL and a token](../guides/remote.md).
+Unless its own section says otherwise, the following applies to each operator command.";
 
 pub fn blocks(mut program: Command) -> Vec<String> {
     // Names the subcommands in full, and gives them their parents' global options.

@@ -4,6 +4,7 @@ use actix_web::{HttpResponse, web};
 use chrono::{DateTime, Utc};
 use judge_relay_operations::common::creation::Created;
 use judge_relay_operations::operator::actor_jobs::ActorJob;
+use judge_relay_operations::operator::preview::PreviewAnswer;
 use judge_relay_operations::operator::rejudge_batches::{self as batches, CreateBatch};
 use judge_relay_protocol::states::BatchState;
 use judge_relay_store::OrUnknown;
@@ -18,7 +19,6 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::preview::PreviewAnswer;
 use super::{id_in, known_tenant};
 use crate::call::{Call, Operate, ReadStatus, Reply};
 use crate::idempotency::{created, optional_key};
@@ -58,6 +58,8 @@ pub struct BatchAnswer {
     pub open_max: i32,
     /// Whether the batch has finished selecting its submissions.
     pub selected: bool,
+    /// When it finished selecting them.
+    pub selected_at: Option<DateTime<Utc>>,
     /// The number of submissions selected so far.
     pub count: i32,
     /// The number of items in each state.
@@ -158,6 +160,7 @@ impl From<BatchRow> for BatchAnswer {
             lane: row.lane,
             open_max: row.open_max,
             selected: row.selected_at.is_some(),
+            selected_at: row.selected_at,
             count: row.item_count,
             items: ItemsAnswer {
                 waiting: items.waiting,
@@ -210,13 +213,15 @@ page! {
             ("Idempotency-Replayed" = bool, description = "Present if an earlier request created the resource"),
         )),
         (status = 409, description = "The key was already used for a different batch"),
+        (status = 422,
+            description = "The body is invalid, or its `problem_id` was never uploaded and doesn't have any submissions"),
     ),
 )]
 pub async fn make(call: Call<Operate>, body: web::Payload) -> Reply {
     let input = call.command(body).await?;
     known_tenant(&call).await?;
     Ok(match batches::create(call.session(), input, optional_key(&call.request)).await? {
-        Created::DryRun(preview) => HttpResponse::Ok().json(PreviewAnswer::from(preview)),
+        Created::DryRun(preview) => HttpResponse::Ok().json(preview),
         Created::Stored { row, is_new } => {
             (call.api.wake)();
             wake_runner(&call);

@@ -45,7 +45,8 @@ pub struct ShadowComparison {
     /// The counts for up to 50,000 shadows, starting from the beginning of this page. Use the value from the first
     /// page.
     pub agreement: Agreement,
-    /// False if there are more shadows than `agreement` covers. To count all of them, use `judge-relay cutover report`.
+    /// False if there are more shadows than `agreement` covers. Someone with access to the database can count all of them
+    /// with `judge-relay cutover report`.
     pub is_complete: bool,
     /// The differences, newest first. An empty page doesn't mean you've reached the end.
     pub items: Vec<ShadowDifference>,

@@ -3,11 +3,8 @@
 //! A payload can contain a program's output or messages, so only operators see it.
 
 use actix_web::{HttpResponse, web};
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use chrono::{DateTime, Utc};
-use judge_relay_judging::job::result::CheckerFailure;
-use judge_relay_operations::operator::dead_letters::{STATES, checker_failure, is_open};
+use judge_relay_operations::operator::dead_letters::{DeadLetterDetails, STATES, details, is_open};
 use judge_relay_store::operator::dead_letters::{self, DeadLetter, DeadLetterFilter, Group, TenantScope};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -15,7 +12,7 @@ use uuid::Uuid;
 
 use super::id_in;
 use crate::Api;
-use crate::auth::{Caller, Permission};
+use crate::auth::Caller;
 use crate::call::{Call, ReadStatus, Reply};
 use crate::error::ApiError;
 use crate::paging::{Paged, Paging, page};
@@ -35,43 +32,6 @@ page! {
 pub struct GroupList {
     /// The groups, most frequent first.
     pub items: Vec<Group>,
-}
-
-/// A dead letter with its payload.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-#[schema(as = WholeLetter)]
-pub struct DeadLetterDetails {
-    /// The dead letter's ID.
-    #[serde(flatten)]
-    pub dead_letter: DeadLetter,
-    /// The fields of a stream entry or the body of a result callback. Null if there isn't a payload, and for viewers.
-    pub payload: Option<Payload>,
-    /// Whether there's a payload that your role isn't allowed to see.
-    pub payload_redacted: bool,
-    /// While the submission is parked, the reason why the problem's checker, interactor or driver failed. Only
-    /// operators can see this.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub checker_failure: Option<CheckerFailure>,
-}
-
-/// A payload, as text if possible.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
-#[serde(tag = "encoding", content = "content", rename_all = "snake_case")]
-pub enum Payload {
-    /// Valid UTF-8.
-    Text(String),
-    /// Other bytes, in Base64.
-    Base64(String),
-}
-
-impl Payload {
-    fn of(bytes: Vec<u8>) -> Payload {
-        match String::from_utf8(bytes) {
-            Ok(text) => Payload::Text(text),
-            Err(error) => Payload::Base64(STANDARD.encode(error.as_bytes())),
-        }
-    }
 }
 
 /// The dead letters that a caller may see. Those without a known tenant could be anyone's, so only the environment's
@@ -150,14 +110,8 @@ pub async fn read(call: Call<ReadStatus>, id: web::Path<String>) -> Reply {
 
 /// A dead letter, with its payload if the caller may see it.
 pub async fn whole(api: &Api, caller: &Caller, id: &str) -> Result<DeadLetterDetails, ApiError> {
-    let found = api.store(dead_letters::read(&api.pool, whose(caller), id_in(id, "dead letter")?)).await?;
-    let (dead_letter, payload) = found.ok_or(ApiError::NotFound("dead letter"))?;
-    let dead_letter = caller.view(dead_letter);
-    let is_shown = caller.may(Permission::Operate);
-    let payload_redacted = payload.is_some() && !is_shown;
-    let payload = payload.filter(|_| is_shown).map(Payload::of);
-    let checker_failure = if is_shown { checker_failure(api.session(caller), &dead_letter).await? } else { None };
-    Ok(DeadLetterDetails { dead_letter, payload, payload_redacted, checker_failure })
+    let id = id_in(id, "dead letter")?;
+    Ok(caller.view(details(api.session(caller), whose(caller), id).await?))
 }
 
 #[cfg(test)]
@@ -182,11 +136,5 @@ mod tests {
         assert_eq!(invalid_paths(Query::parse(bad).read::<(DeadLetterQuery, Paging)>()), expected);
         let groups = Query::parse("after=x&limit=5").read::<DeadLetterQuery>();
         assert_eq!(invalid_paths(groups), ["query after", "query limit"]);
-    }
-
-    #[test]
-    fn binary_payloads_are_base64() {
-        assert_eq!(Payload::of(b"{}".to_vec()), Payload::Text("{}".to_owned()));
-        assert_eq!(Payload::of(vec![255, 0]), Payload::Base64("/wA=".to_owned()));
     }
 }

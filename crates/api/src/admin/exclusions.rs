@@ -1,7 +1,7 @@
 //! `:exclude` and `:include`, for one submission and for a selection.
 
 use actix_web::{HttpResponse, web};
-use judge_relay_operations::operator::submissions::bulk::{self, SetManyExcluded};
+use judge_relay_operations::operator::submissions::bulk::{self, ManyOrPreview, SetManyExcluded};
 use judge_relay_operations::operator::submissions::single::{self, SetExcluded};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::operator::exclusions::ExclusionChange;
@@ -9,7 +9,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::bulk::{ManyOrPreview, execute};
+use super::bulk::execute;
 use super::id_in;
 use crate::call::{Call, Operate, Reply};
 use crate::reads;

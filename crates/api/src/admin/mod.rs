@@ -26,11 +26,10 @@ pub(super) mod sources;
 pub mod statistics;
 pub mod streams;
 pub mod submission_texts;
+pub mod submission_webhooks;
 pub mod submissions;
 pub mod verifications;
 pub mod webhooks;
-
-mod preview;
 
 use judge_relay_store::db::known_tenants;
 use uuid::Uuid;

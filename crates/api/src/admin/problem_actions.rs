@@ -1,11 +1,11 @@
 //! Changes of a problem that need no files: new limits, the return to an earlier version, and deletion.
 
 use actix_web::{HttpResponse, web};
-use judge_relay_operations::problems::manage::{self, DeletedProblem, SetLimits};
+use judge_relay_operations::problems::manage::{self, DeletedProblem, DeletionPreview, SetLimits};
 use judge_relay_operations::problems::upload::UploadedProblem;
 
 use super::problems::stored;
-use crate::call::{Call, Operate, Reply};
+use crate::call::{Call, Operate, ReadStatus, Reply};
 use crate::error::ApiError;
 
 /// Creates a new version of a problem by copying the current one with different limits.
@@ -58,4 +58,18 @@ pub async fn restore(call: Call<Operate>, path: web::Path<(String, String)>) -> 
 )]
 pub async fn delete(call: Call<Operate>, id: web::Path<String>) -> Reply {
     Ok(HttpResponse::Ok().json(manage::delete(call.session(), &id).await?))
+}
+
+/// Shows what deleting a problem would affect, without changing anything.
+#[utoipa::path(
+    get, path = "/v1/admin/problems/{problem_id}/deletion", tag = "operators",
+    params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
+    responses(
+        (status = 200, description = "The problem can be deleted", body = DeletionPreview),
+        (status = 404, description = "The problem doesn't exist"),
+        (status = 409, description = "The problem has open or parked submissions, or an unfinished rejudge batch"),
+    ),
+)]
+pub async fn preview_deletion(call: Call<ReadStatus>, id: web::Path<String>) -> Reply {
+    Ok(HttpResponse::Ok().json(manage::preview_deletion(call.session(), &id).await?))
 }

@@ -52,7 +52,7 @@ pub async fn case(call: Call<Operate>, path: web::Path<(String, String)>, query:
 pub async fn zip(call: Call<Operate>, id: web::Path<String>, query: QueryString<VersionQuery>) -> Reply {
     let session = call.session();
     let version = report::find(session, &id, query.read()?.version).await?;
-    let disposition = ContentDisposition::attachment(download::file_name(&version));
+    let disposition = ContentDisposition::attachment(download::file_name(&id, version.number));
     // A download takes a thread and temporary files like an upload, and holds its slot until the last byte.
     let slot = call.api.uploads.take(call.tenant()).ok_or(ApiError::TooManyUploads)?;
     let file = download::zip(session, version, slot.clone()).await?;

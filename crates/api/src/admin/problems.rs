@@ -153,7 +153,7 @@ pub async fn upload(
             skips_trial: mode.skip_trial == Some(true),
             timeout_seconds: mode.timeout_seconds,
         };
-        let upload = Upload::begin(session, &id, options)?
+        let upload = Upload::begin(session.tenant, &id, options)?
             .demand(demands)
             .keep_options(mode.keep_options != Some(false))
             .dry_run(mode.dry_run == Some(true));

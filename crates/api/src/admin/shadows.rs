@@ -48,7 +48,7 @@ pub async fn differences(
 ) -> Reply {
     let id = id_in(&id, "batch")?;
     let (filter, Paging { after, limit }) = query.read()?;
-    let rows = batches::differences(call.session(), id, &filter, after, limit + 1).await?;
+    let rows = call.caller.view(batches::differences(call.session(), id, &filter, after, limit + 1).await?);
     let page = Paged::of(&call.request, rows, limit, |row| row.submission_id);
     Ok(HttpResponse::Ok().json(DifferenceList::from(page)))
 }

@@ -2,10 +2,8 @@
 
 use actix_web::http::header::{ContentDisposition, ContentType, X_CONTENT_TYPE_OPTIONS};
 use actix_web::{HttpResponse, web};
-use judge_relay_protocol::SubmissionId;
+use judge_relay_operations::reports::submissions::stored_request;
 use judge_relay_protocol::heng::request::{Program, Source};
-use judge_relay_store::db::hidden_tenant::HiddenTenant;
-use judge_relay_store::operator::rejudge;
 use judge_relay_store::reports::journey;
 
 use super::id_in;
@@ -70,12 +68,7 @@ pub async fn report(call: Call<Operate>, id: web::Path<String>) -> Reply {
 /// The stored request; for operators only.
 pub async fn request_text(api: &Api, caller: &Caller, id: &str) -> Result<String, ApiError> {
     caller.must(Permission::Operate)?;
-    let id = SubmissionId(id_in(id, "submission")?);
-    let mut found = api.store(rejudge::request(&api.pool, &caller.tenant, id)).await?;
-    if found.is_none() {
-        found = api.store(rejudge::request(&api.pool, &HiddenTenant::Shadows.of(&caller.tenant), id)).await?;
-    }
-    found.and_then(|(_, text)| text).ok_or(ApiError::NotFound("request"))
+    stored_request(api.session(caller), id_in(id, "submission")?).await?.ok_or(ApiError::NotFound("request"))
 }
 
 /// The submitted program, if it is stored; for operators only.

@@ -1,8 +1,11 @@
-//! `POST /v1/admin/submissions/{id}:redrive`, `:rejudge`, `:cancel`, and `POST /v1/submissions/{id}:cancel` for the site's back end.
+//! `POST /v1/admin/submissions/{id}:redrive`, `:rejudge`, `:cancel`, and `POST /v1/submissions/{id}:cancel` for the site's backend.
+//! `GET /v1/submissions:resolve` finds the IDs for them.
 
 use actix_web::{HttpResponse, web};
+use judge_relay_operations::common::fields::id_problem;
 use judge_relay_operations::operator::rejudge::{self, Rejudge, Rejudged};
 use judge_relay_operations::operator::submissions::single;
+use judge_relay_operations::reports::submissions::selection::{RESOLVED_MAX, ResolvedIds, resolve_all};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::operator::cancel::Canceller;
@@ -12,10 +15,11 @@ use uuid::Uuid;
 
 use super::id_in;
 use crate::auth::{Caller, Permission};
-use crate::call::{Call, Operate, Reply, Submit};
+use crate::call::{Call, Operate, Read, Reply, Submit};
 use crate::idempotency::{REPLAYED, optional_key};
-use crate::query::{QueryString, query};
-use crate::{Api, reads};
+use crate::openapi_routes::REPORT_REFUSED;
+use crate::query::{QueryString, problem, query};
+use crate::{Api, ApiError, reads};
 
 /// The result of a redrive.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -53,6 +57,39 @@ pub struct CancelAnswer {
     pub state: State,
     /// The URL of the submission.
     pub status_url: String,
+}
+
+query! {
+    /// Which submissions.
+    pub struct ResolveQuery {
+        /// A submission's ID, its external ID or the last 12 digits of its ID. You can give up to 20 by repeating the
+        /// parameter
+        #[param(value_type = Option<Vec<String>>)]
+        id: Option<String> = id(),
+    }
+}
+
+/// Returns the IDs of submissions that you name the way that commands accept. A complete ID is returned even if the
+/// submission doesn't exist.
+#[utoipa::path(
+    get, path = "/v1/submissions:resolve", tag = "submissions",
+    responses(
+        (status = 200, description = "The IDs", body = ResolvedIds),
+        (status = 409, description = "A value doesn't match exactly one submission"),
+        (status = 503, description = REPORT_REFUSED),
+    ),
+)]
+pub async fn resolve_ids(call: Call<Read>, query: QueryString<ResolveQuery>) -> Reply {
+    let mut query = query.raw;
+    let mut texts = query.take_repeated("id");
+    texts.extend(query.read::<ResolveQuery>()?.id);
+    let too_many = format!("must be given at most {RESOLVED_MAX} times; split the request");
+    let broken = texts.iter().find_map(|text| id_problem(text));
+    if let Some(rule) = broken.or((texts.len() > RESOLVED_MAX).then_some(&too_many)) {
+        return Err(ApiError::Invalid(vec![problem("id", rule)]));
+    }
+    let answer = async { Ok(HttpResponse::Ok().json(ResolvedIds { ids: resolve_all(call.session(), &texts).await? })) };
+    call.api.searches.run(&call.api, Box::pin(answer)).await
 }
 
 /// Retries a parked submission in the same generation, with a fresh retry budget. Any quarantined rows are requeued.

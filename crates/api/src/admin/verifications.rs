@@ -3,7 +3,7 @@
 use actix_web::http::header::LOCATION;
 use actix_web::{HttpResponse, web};
 use judge_relay_operations::problems::upload::UploadedProblem;
-use judge_relay_operations::problems::verify::{self, StartVerification, Verification};
+use judge_relay_operations::problems::verify::{self, StartVerification, StoppedVerifications, Verification};
 use uuid::Uuid;
 
 use super::problems::stored;
@@ -56,6 +56,19 @@ pub async fn read_verification(call: Call<Operate>, id: web::Path<String>) -> Re
 )]
 pub async fn stop_verification(call: Call<Operate>, id: web::Path<String>) -> Reply {
     Ok(HttpResponse::Ok().json(verify::stop(call.session(), parsed(&id)?).await?))
+}
+
+/// Stops the unfinished verifications of all versions of a problem.
+#[utoipa::path(
+    post, path = "/v1/admin/problems/{problem_id}/verifications:stop", tag = "operators",
+    params(("problem_id" = String, Path, description = "The problem's ID, as used in submissions")),
+    responses(
+        (status = 200, description = "The verifications that were stopped", body = StoppedVerifications),
+        (status = 404, description = "The problem doesn't exist"),
+    ),
+)]
+pub async fn stop_verifications(call: Call<Operate>, problem_id: web::Path<String>) -> Reply {
+    Ok(HttpResponse::Ok().json(verify::stop_all(call.session(), &problem_id).await?))
 }
 
 /// Creates a new version of the problem by copying the verified one with the derived time limit.

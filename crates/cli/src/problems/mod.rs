@@ -9,14 +9,13 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use judge_relay_operations::problems::manage::restore;
 
 use super::confirmation::Confirmation;
 use super::operation::{self, Operation};
 
 /// The arguments of the command.
 #[derive(Args)]
-#[command(after_help = operation::HELP)]
+#[command(after_help = operation::HELP_ANYWHERE)]
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
@@ -43,8 +42,8 @@ enum Verb {
     /// Options override the package's settings. They carry over from the previous version unless you pass
     /// --keep-options=false.
     ///
-    /// If a judger is running, it compiles the checker or interactor after the upload. If that fails, the command exits
-    /// with 1, but the version stays stored.
+    /// If a judger is running, it first tries the problem's own programs, such as its checker. If they fail, the upload
+    /// is rejected, and the current version stays in use.
     #[command(visible_alias = "create")]
     Upload(Box<upload::Arguments>),
     /// List the problems with their current versions.
@@ -105,15 +104,15 @@ enum Verb {
 
 /// Runs the subcommand.
 pub(super) fn problems(arguments: &Arguments) -> ExitCode {
-    arguments.operation.operate(async |session| match &arguments.verb {
-        Verb::Upload(upload) => upload::upload(session, upload).await,
-        Verb::Verify(verify) => verify::verify(session, verify).await,
-        Verb::List { search } => report::list(session, search.as_deref().unwrap_or_default()).await,
-        Verb::Show(version) => report::show(session, &version.id, version.number).await,
-        Verb::Case { version, case } => manage::case(session, version, case).await,
-        Verb::Download { version, zip } => manage::download(session, version, zip.as_deref()).await,
-        Verb::Set(limits) => manage::set(session, limits).await,
-        Verb::Restore { id, number } => upload::output(session, restore(session, id, *number).await),
-        Verb::Delete { id, confirmation } => manage::delete(session, id, *confirmation).await,
+    arguments.operation.operate_anywhere(async |backend| match &arguments.verb {
+        Verb::Upload(upload) => upload::upload(backend, upload).await,
+        Verb::Verify(verify) => verify::verify(backend, verify).await,
+        Verb::List { search } => report::list(backend, search.as_deref().unwrap_or_default()).await,
+        Verb::Show(version) => report::show(backend, &version.id, version.number).await,
+        Verb::Case { version, case } => manage::case(backend, version, case).await,
+        Verb::Download { version, zip } => manage::download(backend, version, zip.as_deref()).await,
+        Verb::Set(limits) => manage::set(backend, limits).await,
+        Verb::Restore { id, number } => upload::output(backend, backend.restore(id, *number).await),
+        Verb::Delete { id, confirmation } => manage::delete(backend, id, *confirmation).await,
     })
 }

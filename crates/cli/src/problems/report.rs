@@ -3,30 +3,29 @@
 use judge_relay_base::visible;
 use judge_relay_judging::problem::difference::Change;
 use judge_relay_judging::problem::scoring::ScoreMode;
+use judge_relay_operations::Outcome;
 use judge_relay_operations::common::shell::{self, option};
-use judge_relay_operations::problems::report::{self, Checks, ProblemGroup, ProblemVersion};
-use judge_relay_operations::{Outcome, Session};
+use judge_relay_operations::problems::report::{Checks, ProblemGroup, ProblemVersion};
 use judge_relay_store::reports::selection::Count;
 
+use crate::backend::Backend;
 use crate::conditions::named;
 use crate::operation::{CommandOutput, table, time};
 
-/// Problems that are read at once.
-const PAGE: i64 = 200;
 /// Names of cases in the text; the JSON has all.
 const CASES_SHOWN: usize = 20;
 
-pub(super) async fn list(session: Session<'_>, search: &str) -> Outcome<CommandOutput> {
-    let mut page = report::list(session, search, None, PAGE).await?;
+pub(super) async fn list(backend: Backend<'_>, search: &str) -> Outcome<CommandOutput> {
+    let mut page = backend.problems(search, None).await?;
     let mut all = page.items;
     while let Some(after) = page.next {
-        page = report::list(session, search, Some(&after), PAGE).await?;
+        page = backend.problems(search, Some(&after)).await?;
         all.extend(page.items);
     }
     let text = match all.is_empty() {
         true if !search.is_empty() => "No problem has these words in its id or name.".to_owned(),
         true => {
-            let upload = shell::command("problems upload ID FOLDER_OR_ZIP", session.tenant);
+            let upload = shell::command("problems upload ID FOLDER_OR_ZIP", backend.tenant());
             format!("No problems. Add one with `{upload}`.")
         }
         false => versions_table(&all),
@@ -34,24 +33,24 @@ pub(super) async fn list(session: Session<'_>, search: &str) -> Outcome<CommandO
     Ok(CommandOutput::of(&all, text, true))
 }
 
-pub(super) async fn show(session: Session<'_>, id: &str, number: Option<i32>) -> Outcome<CommandOutput> {
+pub(super) async fn show(backend: Backend<'_>, id: &str, number: Option<i32>) -> Outcome<CommandOutput> {
     let missing = match number {
         Some(number) => format!("problem {id} has no version {number}; it may have expired"),
         None => format!(
             "there is no problem {id}; `{}` shows the problems",
-            shell::command("problems list", session.tenant)
+            shell::command("problems list", backend.tenant())
         ),
     };
-    let report = report::show(session, id, number).await.map_err(|error| error.if_missing(missing))?;
+    let report = backend.problem(id, number).await.map_err(|error| error.if_missing(missing))?;
     let mut lines = vec![
         format!("Problem {}, version {}", visible::line(id), report.shown.version),
-        describe(session.tenant, &report.shown),
+        describe(backend.tenant(), &report.shown),
         format!("case names:   {}", case_names(&report.cases)),
     ];
     lines.extend(describe_checks(&report.shown, report.checks));
     lines.extend(describe_changes(&report.changes));
     lines.push(format!("\n{}", versions_table(&report.versions)));
-    lines.extend(offer_comparison(session.tenant, id, report.outdated_verdicts));
+    lines.extend(offer_comparison(backend.tenant(), id, report.outdated_verdicts));
     Ok(CommandOutput::of(&report, lines.join("\n"), true))
 }
 
@@ -63,7 +62,7 @@ fn case_names(names: &[String]) -> String {
 fn judging(version: &ProblemVersion) -> String {
     let mut text = format!("{} ({})", version.judging, version.convention);
     text.extend(version.arguments.iter().map(|argument| format!(" {argument}")));
-    text.extend(version.after_interactor.map(|after| format!(", then a {after} of its file")));
+    text.extend(version.after_interactor.as_ref().map(|after| format!(", then a {after} of its file")));
     text.extend(version.processes.map(|count| format!(", processes: {count}")));
     text.extend(version.passes.map(|most| format!(", up to {most} passes")));
     text.extend(version.has_grader.then_some(", then a grader"));

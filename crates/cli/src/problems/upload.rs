@@ -1,6 +1,5 @@
 //! `problems upload`.
 
-use std::future::pending;
 use std::path::PathBuf;
 use std::str::FromStr;
 
@@ -10,11 +9,12 @@ use judge_relay_base::visible;
 use judge_relay_judging::encoding::Encoding;
 use judge_relay_judging::problem::scoring::ScoreMode;
 use judge_relay_judging::problem::{CheckerPoints, Convention, Layout, Policy, UploadOptions};
-use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem, WHOLE_UPLOAD};
+use judge_relay_operations::problems::upload::{Upload, UploadedProblem, WHOLE_UPLOAD};
 use judge_relay_operations::problems::verify::Demands;
-use judge_relay_operations::{OperationError, Outcome, Session};
+use judge_relay_operations::{OperationError, Outcome};
 
 use super::report::{describe, describe_changes, describe_checks, offer_comparison};
+use crate::backend::Backend;
 use crate::operation::{CommandOutput, refused};
 
 #[derive(Args)]
@@ -130,10 +130,11 @@ pub(super) struct Arguments {
     #[arg(value_parser = clap::value_parser!(u16).range(..=i64::from(Demands::TIMEOUT_SECONDS_MAX)))]
     timeout: Option<u16>,
     /// The maximum size of the zip, or of a folder's test data once it's zipped. Unpacked, the test data can be up to
-    /// four times this size.
-    #[arg(long, value_name = "BYTES", env = "JUDGE_RELAY_UPLOAD_BYTES", default_value_t = 256 << 20,
-          value_parser = clap::value_parser!(u64).range(1 << 20..=2 << 30))]
-    upload_bytes: u64,
+    /// four times this size. Defaults to 256 MiB. With JUDGE_RELAY_URL, it defaults to the service's limit, and can't
+    /// exceed that.
+    #[arg(long, value_name = "BYTES", env = "JUDGE_RELAY_UPLOAD_BYTES")]
+    #[arg(value_parser = clap::value_parser!(u64).range(1 << 20..=2 << 30))]
+    upload_bytes: Option<u64>,
 }
 
 fn one_of<T>(names: &[&'static str]) -> impl TypedValueParser<Value = T> + use<T>
@@ -173,29 +174,29 @@ impl Arguments {
     }
 }
 
-pub(super) async fn upload(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
+pub(super) async fn upload(backend: Backend<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
     let demands = Demands {
         verifies: arguments.verify,
         skips_trial: arguments.skip_trial,
         timeout_seconds: arguments.timeout.or(arguments.verify.then_some(Demands::TIMEOUT_SECONDS_MAX)),
     };
     let uploaded = async {
-        let upload = Upload::begin(session, &arguments.id, arguments.options())?
+        let upload = Upload::begin(backend.tenant(), &arguments.id, arguments.options())?
             .keep_options(arguments.keep_options != Some(false))
             .demand(demands)
             .dry_run(arguments.dry_run);
         if arguments.verify && !arguments.dry_run {
             err!("The upload waits for its solutions' verdicts. If you stop it, repeat it to resume.");
         }
-        upload.finish(session, Input::Local(arguments.path.clone()), arguments.upload_bytes, (), pending()).await
+        backend.upload(upload, arguments.path.clone(), arguments.upload_bytes).await
     };
-    output(session, uploaded.await)
+    output(backend, uploaded.await)
 }
 
 /// The output of a command that may add a version.
-pub(super) fn output(session: Session<'_>, uploaded: Outcome<UploadedProblem>) -> Outcome<CommandOutput> {
+pub(super) fn output(backend: Backend<'_>, uploaded: Outcome<UploadedProblem>) -> Outcome<CommandOutput> {
     match uploaded {
-        Ok(uploaded) => Ok(CommandOutput::of(&uploaded, text(session.tenant, &uploaded), true)),
+        Ok(uploaded) => Ok(CommandOutput::of(&uploaded, text(backend.tenant(), &uploaded), true)),
         Err(OperationError::Invalid(problems)) if problems.iter().all(|problem| problem.path == WHOLE_UPLOAD) => {
             let why = problems.into_iter().map(|problem| problem.rule).collect::<Vec<_>>().join("; ");
             // A compiler's message needs its lines. They're indented, so that none passes for a message of ours.

@@ -3,12 +3,12 @@
 use clap::Args;
 use judge_relay_judging::problem::case_title_among;
 use judge_relay_judging::problem::scoring::rounded;
+use judge_relay_operations::Outcome;
 use judge_relay_operations::common::shell;
-use judge_relay_operations::problems::report;
 use judge_relay_operations::problems::verify::{self, StartVerification, Trial, Verification};
-use judge_relay_operations::{Outcome, Session};
 use serde::Serialize;
 
+use crate::backend::Backend;
 use crate::operation::{CommandOutput, operate_again};
 use crate::waiting;
 
@@ -42,9 +42,9 @@ struct Verified {
     stored_version: Option<i32>,
 }
 
-pub(super) async fn verify(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
+pub(super) async fn verify(backend: Backend<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
     if arguments.stop {
-        let stopped = verify::stop_all(session, &arguments.id).await?;
+        let stopped = backend.stop_verifications(&arguments.id).await?.items;
         return Ok(CommandOutput::of(&stopped, format!("Verifications stopped: {}.", stopped.len()), true));
     }
     let command = StartVerification {
@@ -54,19 +54,18 @@ pub(super) async fn verify(session: Session<'_>, arguments: &Arguments) -> Outco
         lane: Some(arguments.lane.clone()),
         timeout_seconds: Some(i32::try_from(arguments.timeout).unwrap_or(i32::MAX)),
     };
-    let started = verify::start(session, &arguments.id, command.into()).await?;
+    let started = backend.start_verification(&arguments.id, command).await?;
     let count = started.solutions.len() + started.waiting.len();
     if count > 0 {
         err!("Solutions to judge: {count}. Waiting for the verdicts, at most {} s.", arguments.timeout);
     }
-    let mut verification = follow(session, started).await?;
-    let version =
-        operate_again(async || report::find(session, &arguments.id, Some(verification.version)).await).await?;
-    let current_ms = version.definition.limits.time_ms;
+    let mut verification = follow(backend, started).await?;
+    let version = operate_again(async || backend.problem(&arguments.id, Some(verification.version)).await).await?;
+    let current_ms = version.shown.time_limit_ms;
     let mut stored_version = None;
     match (verification.derived_time_limit_ms, arguments.store_time_limit) {
         (Some(_), true) => {
-            stored_version = Some(verify::store_time_limit(session, verification.id).await?.current.version);
+            stored_version = Some(backend.store_time_limit(verification.id).await?.current.version);
         }
         (Some(_), false) => verification
             .warnings
@@ -78,19 +77,18 @@ pub(super) async fn verify(session: Session<'_>, arguments: &Arguments) -> Outco
         (None, false) => {}
     }
     let verified = Verified { verification, stored_version };
-    Ok(CommandOutput::of(&verified, text(&verified, &version.definition.cases), verified.verification.passed))
+    Ok(CommandOutput::of(&verified, text(&verified, &version.cases), verified.verification.passed))
 }
 
-/// Returns the verification at its end. The command takes the steps too, so it ends without a replica.
-async fn follow(session: Session<'_>, started: Verification) -> Outcome<Verification> {
+/// Returns the verification at its end.
+async fn follow(backend: Backend<'_>, started: Verification) -> Outcome<Verification> {
     let poll = async || {
-        verify::advance(session, started.id).await?;
-        let verification = verify::read(session, started.id).await?;
+        let verification = backend.verification(started.id).await?;
         Ok(verification.finished.then_some(verification))
     };
     let explain = async || {
-        let Verification { warnings, .. } = verify::read(session, started.id).await?;
-        let stop = shell::command_on("problems verify --stop", &started.problem_id, session.tenant);
+        let Verification { warnings, .. } = backend.verification(started.id).await?;
+        let stop = shell::command_on("problems verify --stop", &started.problem_id, backend.tenant());
         let advice = format!("Ctrl-C ends only the wait; `{stop}` ends the problem's verifications.");
         let warnings: String = warnings.iter().flat_map(|warning| ["; ", warning.as_str()]).collect();
         Ok(format!("The verification has not ended yet{warnings}. {advice}"))

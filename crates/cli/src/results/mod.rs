@@ -12,7 +12,7 @@ use judge_relay_base::visible;
 use judge_relay_judging::problem::scoring::rounded;
 use judge_relay_operations::common::fields::parse_id;
 use judge_relay_operations::common::spreadsheet::Dialect;
-use judge_relay_operations::reports::results::{self, ResultCell, ResultFilter, ResultRow, ResultTable};
+use judge_relay_operations::reports::results::{ResultCell, ResultFilter, ResultRow, ResultTable};
 use judge_relay_operations::{OperationError, Outcome, Session};
 use serde_json::json;
 
@@ -21,7 +21,8 @@ use super::deadline::Deadline;
 use super::operation::{CommandOutput, Operation, table};
 
 const HELP: &str = "\
-This command reads directly from the database.
+This command calls the service if you set JUDGE_RELAY_URL and JUDGE_RELAY_TOKEN. Otherwise, it reads directly from \
+the database, which --feedback requires.
 
 Exit codes: 0 on success, 1 if the request was rejected, 2 if the command line is invalid.";
 const LEGEND: &str = "A cell has the best score, or whether the problem is solved. (2): two attempts\n\
@@ -69,23 +70,31 @@ pub(super) fn results(arguments: &Arguments) -> ExitCode {
         to: arguments.deadline.to,
         trust_submitted_at: arguments.deadline.trust_submitted_at,
     };
-    arguments.operation.operate(async |session| {
-        let results = results::whole(session, &filter).await?;
-        if arguments.csv.is_none() && arguments.feedback.is_none() {
+    arguments.operation.operate_anywhere(async |backend| {
+        let feedback = match &arguments.feedback {
+            Some(folder) => Some((backend.database("--feedback")?, folder.as_path())),
+            None => None,
+        };
+        let results = backend.results(&filter).await?;
+        if arguments.csv.is_none() && feedback.is_none() {
             return Ok(CommandOutput::of(&results, text(&results, &filter), true));
         }
         for note in notes(&results, &filter) {
             err!("{}", visible::lines(&note));
         }
-        write_files(session, arguments, &results).await
+        write_files(feedback, arguments, &results).await
     })
 }
 
-async fn write_files(session: Session<'_>, arguments: &Arguments, results: &ResultTable) -> Outcome<CommandOutput> {
+async fn write_files(
+    feedback: Option<(Session<'_>, &Path)>,
+    arguments: &Arguments,
+    results: &ResultTable,
+) -> Outcome<CommandOutput> {
     let users = results.items.len();
     let mut json = json!({ "users": users });
     let mut lines = Vec::new();
-    if let Some(folder) = &arguments.feedback {
+    if let Some((session, folder)) = feedback {
         json["feedback"] = json!(feedback::write(session, results, folder).await?);
         lines.push(format!("wrote feedback into {}; users: {users}", folder.display()));
     }

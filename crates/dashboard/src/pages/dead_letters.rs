@@ -2,9 +2,10 @@
 
 use std::collections::HashSet;
 
-use judge_relay_api::admin::dead_letter_reads::{DeadLetterQuery, Payload, whole, whose};
+use judge_relay_api::admin::dead_letter_reads::{DeadLetterQuery, whole, whose};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::{Paging, next_cursor};
+use judge_relay_operations::operator::dead_letters::Payload;
 use judge_relay_store::operator::dead_letters::{self, DeadLetter, Group};
 use judge_relay_store::reports::names::{self, NameKind, Names};
 use maud::{Markup, html};

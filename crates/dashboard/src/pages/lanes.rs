@@ -10,7 +10,7 @@ use super::edit_form;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{Button, header, number, time, verbatim, with_code};
+use crate::parts::{Button, header, number, time, verbatim};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -18,7 +18,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let global_cap = context.api.store(store::global_cap(&context.api.pool, context.api.in_flight_cap)).await?;
     let body = html! {
         (header(context, L::Lanes, L::LanesHelp, &html! {}))
-        @if context.may_operate() && !context.may_control() { p.quiet { (with_code(context.label(L::NeedsSharedControls))) } }
+        @if context.may_operate() && !context.may_control() { p.quiet { (context.label(L::NeedsSharedControls)) } }
         section.sheet.bare { (table(context, &lanes, context.may_control(), true)) }
         p.quiet { (context.named(L::GlobalCapIs, &global_cap.to_string())) }
     };

@@ -48,7 +48,7 @@ pub(super) async fn section(
     let is_tried = problem.checks.tried == Some(true);
     let is_open = trial.as_ref().is_some_and(|trial| !trial.finished);
     let has_failed = trial.as_ref().is_some_and(|trial| !trial.compile_failures.is_empty());
-    let title = match shown.judging {
+    let title = match &*shown.judging {
         "interactor" => L::ProblemInteractor,
         "manager" => L::ProblemManager,
         "checker" => L::ProblemChecker,

@@ -55,14 +55,14 @@ pub(super) fn judging(context: &PageContext, version: &ProblemVersion) -> Markup
         _ => context.label(L::ProblemComparison),
     };
     html! {
-        @match (version.judging, version.convention) {
+        @match (&*version.judging, version.convention) {
             ("comparison", Convention::Icpc) => { (context.label(L::ComparesTokens)) }
             ("comparison", Convention::Cms) => { (context.label(L::ComparesTokensByLine)) }
             ("comparison", _) => { (context.label(L::ComparesLines)) }
             (way, Convention::Heng) => { (label(way)) }
             (way, convention) => { (label(way)) " (" (verbatim(convention.as_str())) ")" }
         }
-        @if let Some(way) = version.after_interactor { " → " (label(way)) }
+        @if let Some(way) = &version.after_interactor { " → " (label(way)) }
         @if version.has_grader { " → " (context.label(L::ProblemGrader)) }
     }
 }

@@ -15,8 +15,8 @@ labels! {
         "你正在使用此令牌登录。吊销后你将被登出，需要用其他令牌才能再次登录。"
     RevokeMaybeOwnAsks "You're signed in with one of the two tokens that have this name. If it's this one, you'll be signed out."
         "你正在使用这两个同名令牌之一登录。如果正是此令牌，你将被登出。"
-    TokenNeedsCommand "This name can't be part of a URL. To revoke the token, use `judge-relay tokens revoke NAME`."
-        "此名称无法用于网址。如需吊销，请使用 `judge-relay tokens revoke NAME`。"
+    TokenNeedsCommand "This name can't be part of a URL. To revoke the token, have someone with access to the database run `judge-relay tokens revoke NAME`."
+        "此名称无法用于网址。如需吊销，请让能访问数据库的人运行 `judge-relay tokens revoke NAME`。"
     UnknownTenant "The tenant “{}” doesn't have any tokens or submissions. Check the spelling."
         "租户“{}”没有任何令牌或提交，请检查拼写。"
 }

@@ -27,7 +27,7 @@ labels! {
     TokenIsUnknown "This token doesn't exist, was revoked or has expired." "没有这个令牌，或者它已被吊销或已过期。"
     OriginIsForeign "The form came from another host. Behind a proxy, forward the Host header or set JUDGE_RELAY_DASHBOARD_HOSTS." "表单来自其他主机。如果使用了代理，请转发 Host 请求头，或设置 JUDGE_RELAY_DASHBOARD_HOSTS。"
     SharedControls "Controls lanes and actors" "可控制通道和执行者"
-    NeedsSharedControls "These controls affect all tenants, so your token needs a separate permission. An administrator can grant it with the `--shared-controls` option of `judge-relay tokens set`." "这些操作会影响所有租户，令牌需要单独授权。管理员可用 `judge-relay tokens set` 的 `--shared-controls` 选项授权。"
+    NeedsSharedControls "These controls affect all tenants, so your token needs a separate permission. An administrator who has shared controls can grant it on the Tokens page." "这些操作会影响所有租户，令牌需要单独授权。拥有共享控制权的管理员可在“令牌”页面授权。"
     Expires "Expires" "过期时间"
     Expired "Expired" "已过期"
     TokenIsAClients "This token is for your site's backend. Use a viewer, operator or admin token instead." "这个令牌供网站后端使用。请使用只读用户、操作员或管理员角色的令牌。"

@@ -1,4 +1,5 @@
-//! Commands, each declared once: [`command!`](crate::command!) makes the struct, its JSON reader and its OpenAPI schema.
+//! Commands, each declared once: [`command!`](crate::command!) makes the struct, its JSON reader and writer, and its OpenAPI
+//! schema.
 //!
 //! serde's derive would stop at the first problem, and the API lists all of them. The reader checks only the types. The rules for
 //! values are in the operation, so they also hold for a command that the command line has built.
@@ -24,6 +25,17 @@ macro_rules! command {
         $(#[$meta])*
         pub struct $name {
             $($(#[$field_meta])* pub $field: $kind,)+
+        }
+
+        // Not derived, because utoipa would take a field that may be skipped for an optional one.
+        impl serde::Serialize for $name {
+            fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+                let mut map = serializer.serialize_map(None)?;
+                $(if $crate::common::command::Field::is_given(&self.$field) {
+                    serde::ser::SerializeMap::serialize_entry(&mut map, stringify!($field), &self.$field)?;
+                })+
+                serde::ser::SerializeMap::end(map)
+            }
         }
 
         $crate::command!(impl $name { $($field),+ });
@@ -159,6 +171,11 @@ pub trait FieldValue: Sized {
 /// The type of a field: a [`FieldValue`] that must be given, or an `Option` of one.
 pub trait Field {
     fn read_field(fields: &mut Fields<'_>, name: &str) -> Self;
+
+    /// Whether a request's body has it.
+    fn is_given(&self) -> bool {
+        true
+    }
 }
 
 impl<T: FieldValue + Default> Field for T {
@@ -171,6 +188,10 @@ impl<T: FieldValue> Field for Option<T> {
     fn read_field(fields: &mut Fields<'_>, name: &str) -> Option<T> {
         T::read_value(fields, name)
     }
+
+    fn is_given(&self) -> bool {
+        self.is_some()
+    }
 }
 
 /// A field of a change, where null removes the setting and a missing field keeps it.
@@ -180,6 +201,10 @@ pub struct Nullable<T>(pub Option<Option<T>>);
 impl<T: FieldValue> Field for Nullable<T> {
     fn read_field(fields: &mut Fields<'_>, name: &str) -> Nullable<T> {
         Nullable(if fields.is_null(name) { Some(None) } else { T::read_value(fields, name).map(Some) })
+    }
+
+    fn is_given(&self) -> bool {
+        self.0.is_some()
     }
 }
 

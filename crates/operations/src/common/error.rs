@@ -34,7 +34,19 @@ pub enum OperationError {
     TooManyRuns,
     /// An upload's trial hasn't finished in time, and repeating the upload resumes it. The text says so.
     TrialUnfinished(String),
+    /// A command has called the service instead of the operation, and got no result. The text says why.
+    Service(String),
     Store(StoreError),
+}
+
+/// The reason for [`OperationError::NoSuchName`].
+pub fn no_such_name(what: &str, names: &[String]) -> String {
+    format!("there is no such {what}; the {what}s are {}", names.join(", "))
+}
+
+/// The reason for [`OperationError::KeyTaken`].
+pub fn key_taken(what: &str, id: Uuid) -> String {
+    format!("{} {id} was made with this key and other options; use a new key", what.to_lowercase())
 }
 
 impl OperationError {

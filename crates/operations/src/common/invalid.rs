@@ -1,11 +1,11 @@
 //! What is wrong with one value of a command.
 
 use judge_relay_protocol::heng::json;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 /// One thing that's wrong with a request.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = InvalidMember)]
 pub struct InvalidField {
     /// Where the error is: a JSON path into the body, `header Name` or `query name`.

@@ -3,6 +3,7 @@
 pub mod api_client;
 pub mod command;
 pub mod creation;
+pub mod cursor;
 pub(crate) mod error;
 pub mod fields;
 pub(crate) mod invalid;

@@ -6,7 +6,7 @@ use std::fmt::{self, Display};
 
 use chrono::{DateTime, SecondsFormat, TimeDelta, Utc};
 use judge_relay_protocol::JudgeId;
-use serde::{Serialize, Serializer};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use uuid::Uuid;
 
 use crate::operator::actor_jobs::ActorJob;
@@ -53,6 +53,8 @@ pub enum Text {
     StageText(StageText),
     HistoryText(HistoryText),
     ActorJob(ActorJob),
+    /// A phrase that was read from a response, which has only its English.
+    Received,
 }
 
 impl From<NoticeCode> for Text {
@@ -70,6 +72,7 @@ impl Text {
             Text::StageText(key) => key.english(),
             Text::HistoryText(key) => key.english(),
             Text::ActorJob(key) => key.english(),
+            Text::Received => "{}",
         }
     }
 }
@@ -139,6 +142,12 @@ impl Display for Phrase {
 impl Serialize for Phrase {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Phrase {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Phrase, D::Error> {
+        Ok(Phrase::new(Text::Received, [Argument::Message(String::deserialize(deserializer)?)]))
     }
 }
 

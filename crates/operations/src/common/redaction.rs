@@ -11,12 +11,14 @@ use judge_relay_store::events::webhooks::deliveries::{SubmissionWebhook, Webhook
 use judge_relay_store::events::webhooks::endpoints::WebhookEndpoint;
 use judge_relay_store::operator::dead_letters::{DeadLetter, Group};
 use judge_relay_store::operator::rejudge_batches::BatchRow;
+use judge_relay_store::operator::rejudge_batches::differences::Difference;
 use judge_relay_store::operator::rejudge_batches::items::Item;
 use judge_relay_store::reports::journey::Journey;
 use judge_relay_store::reports::outbox_reads::{OutboxPage, WholeOutboxRow};
 use judge_relay_supervision::{ActorStatus, PassOutcome};
 
 use crate::delivery::self_test::Arrival;
+use crate::operator::dead_letters::DeadLetterDetails;
 
 /// Whose foreign text a reader may see.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -96,6 +98,16 @@ impl Redact for DeadLetter {
     }
 }
 
+impl Redact for DeadLetterDetails {
+    fn redact(&mut self, clearance: Clearance) {
+        self.dead_letter.redact(clearance);
+        if clearance < Clearance::OwnTenant {
+            self.payload_redacted = self.payload.take().is_some();
+            self.checker_failure = None;
+        }
+    }
+}
+
 impl Redact for Group {
     fn redact(&mut self, clearance: Clearance) {
         self.example.redact(clearance);
@@ -158,6 +170,12 @@ impl Redact for SubmissionWebhook {
 }
 
 impl Redact for Item {
+    fn redact(&mut self, clearance: Clearance) {
+        clearance.tenant_text(self.message.as_mut());
+    }
+}
+
+impl Redact for Difference {
     fn redact(&mut self, clearance: Clearance) {
         clearance.tenant_text(self.message.as_mut());
     }

@@ -10,8 +10,8 @@ use crate::{OperationError, Outcome};
 const POLL: Duration = Duration::from_millis(100);
 /// After so long, a wait says once what it waits for.
 const EXPLAIN_AFTER: Duration = Duration::from_secs(15);
-/// A wait ends with PostgreSQL's error when no poll has succeeded for so long.
-const OUTAGE_MAX: Duration = Duration::from_secs(60);
+/// A wait ends with the last error when no poll has succeeded for so long.
+pub const OUTAGE_MAX: Duration = Duration::from_secs(60);
 
 /// Retries a few times while PostgreSQL fails. Only for idempotent work.
 pub async fn again<T>(work: impl AsyncFn() -> StoreResult<T>) -> StoreResult<T> {

@@ -2,6 +2,21 @@
 
 const DEFAULT_TENANT: &str = "default";
 
+/// Whether a command doesn't work with only the service's URL and a token. `command` follows `judge-relay`.
+pub fn needs_database(command: &str) -> bool {
+    let words = Vec::from_iter(command.split_whitespace());
+    match words[..] {
+        ["submissions", verb, ..] => ["import", "imports", "undo-import"].contains(&verb),
+        [
+            "status" | "problems" | "submissions" | "run" | "languages" | "results" | "sources" | "rejudge" | "redrive"
+            | "cancel" | "exclude" | "include" | "disqualify" | "reinstate" | "disqualifications" | "lanes"
+            | "dead-letters",
+            ..,
+        ] => words.contains(&"--feedback"),
+        _ => true,
+    }
+}
+
 /// A command for a tenant. `words` are its subcommands and options.
 pub fn command(words: &str, tenant: &str) -> String {
     match tenant_option(tenant) {

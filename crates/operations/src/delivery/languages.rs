@@ -1,7 +1,9 @@
 //! The languages that the judger offers, by its last status.
 
+use std::collections::BTreeMap;
+
 use chrono::{DateTime, Utc};
-use judge_relay_judging::languages::{BUILT_IN_LANGUAGES, BuiltInLanguage, KnownLanguage};
+use judge_relay_judging::languages::{BUILT_IN_LANGUAGES, BuiltInLanguage, Extensions, KnownLanguage};
 use judge_relay_judging::problem::stored::StoredRequest;
 pub use judge_relay_package::{SourceText, decode_source};
 use judge_relay_protocol::controller::report::SystemStatus;
@@ -10,21 +12,34 @@ use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::db::clock;
 use judge_relay_store::delivery::controller;
 use judge_relay_store::{Pool, StoreResult};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::submissions::from_file;
+
 /// The languages that currently work.
-#[derive(Clone, Debug, Default, Serialize, ToSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct LanguageList {
     /// The items, sorted by name.
     pub items: Vec<Language>,
     /// When the judger reported the languages. Null while the judger isn't responding, and with heng-controller, which
     /// doesn't report its languages.
     pub reported_at: Option<DateTime<Utc>>,
+    /// The file extensions that the judger's languages file assigns, keyed by language. They override the built-in
+    /// ones, and they're listed even while a language isn't working. Left out if there aren't any.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub extensions: BTreeMap<String, Vec<String>>,
+}
+
+impl LanguageList {
+    pub fn into_extensions(self) -> Extensions {
+        let known = |(name, extensions)| KnownLanguage { name, extensions, ..KnownLanguage::default() };
+        Extensions(self.extensions.into_iter().map(known).collect())
+    }
 }
 
 /// A language that works in at least one sandbox.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Language {
     /// The value to use for a submission's `language`.
     #[schema(example = "cpp")]
@@ -40,7 +55,11 @@ pub struct Language {
 }
 
 pub async fn list(pool: &Pool) -> StoreResult<LanguageList> {
-    let Some(report) = current_report(pool).await? else { return Ok(LanguageList::default()) };
+    let assigned = from_file::extensions(pool).await?.0.into_iter().filter(|language| !language.extensions.is_empty());
+    let extensions = assigned.map(|language| (language.name, language.extensions)).collect();
+    let Some(report) = current_report(pool).await? else {
+        return Ok(LanguageList { extensions, ..LanguageList::default() });
+    };
     let working = report.working_languages();
     let items = working.map(|KnownLanguage { name, aliases, time_percent, versions, .. }| Language {
         name,
@@ -48,7 +67,7 @@ pub async fn list(pool: &Pool) -> StoreResult<LanguageList> {
         time_factor: f64::from(time_percent.unwrap_or(100)) / 100.0,
         versions,
     });
-    Ok(LanguageList { items: items.collect(), reported_at: Some(report.at) })
+    Ok(LanguageList { items: items.collect(), reported_at: Some(report.at), extensions })
 }
 
 async fn current_report(pool: &Pool) -> StoreResult<Option<SystemStatus>> {

@@ -1,7 +1,9 @@
-//! Redrives and dismisses dead letters, chosen by id or by cause; one page per call.
+//! Reads a dead letter, and redrives and dismisses dead letters, chosen by id or by cause; one page per call.
 
 use std::collections::{HashMap, HashSet};
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use judge_relay_judging::job::result::CheckerFailure;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::audit::Answered;
@@ -11,12 +13,12 @@ use judge_relay_store::operator::dead_letters::{
 use judge_relay_store::operator::redrive::{self, DeadLetterRef, Redriven};
 use judge_relay_store::reports::journey;
 use judge_relay_store::reports::names::{self, NamedSubmission};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::common::command::{Input, Validation};
-use crate::{InvalidField, Outcome, Session, command};
+use crate::{InvalidField, OperationError, Outcome, Session, command};
 
 /// The values of a list's state filter. The first is the default.
 pub const STATES: [&str; 3] = ["open", "resolved", "all"];
@@ -73,12 +75,14 @@ command! {
     }
 }
 
-/// The result of one call.
+/// The result of one call. The aliases let a command read it from the API's responses.
+#[derive(Deserialize)]
 pub struct DeadLetterPage {
     pub dry_run: bool,
     /// How many dead letters were named, or have the cause.
     pub matched: i64,
     /// How many submissions were redriven, or how many dead letters were or would be dismissed.
+    #[serde(alias = "redriven", alias = "dismissed")]
     pub done: usize,
     pub items: Vec<DeadLetterAnswer>,
     /// For a dry run by cause: the bound that leaves out later dead letters.
@@ -93,7 +97,7 @@ impl DeadLetterPage {
 }
 
 /// The outcome for one dead letter.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = LetterAnswer)]
 pub struct DeadLetterAnswer {
     /// The dead letter's ID.
@@ -114,8 +118,8 @@ pub struct DeadLetterAnswer {
     pub cause_class: Option<String>,
     /// `redriven`, `released`, `dismissed`, `refused` or `not_found`. A dry run returns `found` instead of the first
     /// three.
-    #[schema(value_type = String, example = "redriven")]
-    pub outcome: &'static str,
+    #[schema(example = "redriven")]
+    pub outcome: String,
     /// Why it was rejected.
     pub reason: Option<String>,
 }
@@ -253,14 +257,14 @@ fn redriven(dead_letter: &DeadLetterRef, answers: &HashMap<SubmissionId, Answere
         dead_letter_id: dead_letter.id,
         submission_id,
         cause_class,
-        outcome,
+        outcome: outcome.to_owned(),
         reason,
         ..Default::default()
     }
 }
 
 fn not_found(id: Uuid) -> DeadLetterAnswer {
-    DeadLetterAnswer { dead_letter_id: id, outcome: "not_found", ..Default::default() }
+    DeadLetterAnswer { dead_letter_id: id, outcome: "not_found".to_owned(), ..Default::default() }
 }
 
 /// Closes those dead letters in `scope` that block no submission.
@@ -299,16 +303,85 @@ fn dismissed(Handled { id, submission_id, cause_class, answer }: Handled, dry_ru
         Answered::Refused(reason) => ("refused", Some(reason)),
         Answered::Missing => ("not_found", None),
     };
-    DeadLetterAnswer { dead_letter_id: id, submission_id, cause_class, outcome, reason, ..Default::default() }
+    DeadLetterAnswer {
+        dead_letter_id: id,
+        submission_id,
+        cause_class,
+        outcome: outcome.to_owned(),
+        reason,
+        ..Default::default()
+    }
 }
 
-/// The failure of a checker for which the dead letter's submission is parked. Only operators may see it.
-pub async fn checker_failure(session: Session<'_>, dead_letter: &DeadLetter) -> Outcome<Option<CheckerFailure>> {
-    let Some(id) = dead_letter.submission_id.filter(|_| dead_letter.is_waited_for) else { return Ok(None) };
-    let journey = session.store(journey::journey(session.pool, session.tenant, id)).await?;
-    Ok(journey.and_then(|journey| journey.checker_failure()))
+/// A dead letter with its payload.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = WholeLetter)]
+pub struct DeadLetterDetails {
+    /// The dead letter's ID.
+    #[serde(flatten)]
+    pub dead_letter: DeadLetter,
+    /// The fields of a stream entry or the body of a result callback. Null if there isn't a payload, and for viewers.
+    pub payload: Option<Payload>,
+    /// Whether there's a payload that your role isn't allowed to see.
+    pub payload_redacted: bool,
+    /// While the submission is parked, the reason why the problem's checker, interactor or driver failed. Only
+    /// operators can see this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub checker_failure: Option<CheckerFailure>,
+}
+
+/// A payload, as text if possible.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(tag = "encoding", content = "content", rename_all = "snake_case")]
+pub enum Payload {
+    /// Valid UTF-8.
+    Text(String),
+    /// Other bytes, in Base64.
+    Base64(String),
+}
+
+impl Payload {
+    fn of(bytes: Vec<u8>) -> Payload {
+        match String::from_utf8(bytes) {
+            Ok(text) => Payload::Text(text),
+            Err(error) => Payload::Base64(STANDARD.encode(error.as_bytes())),
+        }
+    }
+
+    /// The text, with a replacement character wherever it isn't UTF-8.
+    pub fn into_text(self) -> String {
+        match self {
+            Payload::Text(text) => text,
+            Payload::Base64(text) => String::from_utf8_lossy(&STANDARD.decode(text).unwrap_or_default()).into_owned(),
+        }
+    }
+}
+
+/// Reads a dead letter with everything that only operators may see.
+pub async fn details(session: Session<'_>, scope: TenantScope<'_>, id: Uuid) -> Outcome<DeadLetterDetails> {
+    let found = session.store(store::read(session.pool, scope, id)).await?;
+    let (dead_letter, payload) = found.ok_or(OperationError::NotFound("dead letter"))?;
+    let journey = match dead_letter.submission_id.filter(|_| dead_letter.is_waited_for) {
+        Some(id) => session.store(journey::journey(session.pool, session.tenant, id)).await?,
+        None => None,
+    };
+    let checker_failure = journey.and_then(|journey| journey.checker_failure());
+    Ok(DeadLetterDetails { dead_letter, payload: payload.map(Payload::of), payload_redacted: false, checker_failure })
 }
 
 async fn names_of(session: Session<'_>, ids: impl Iterator<Item = Uuid>) -> Outcome<Vec<NamedSubmission>> {
     session.store(names::of_submissions(session.pool, session.tenant, &Vec::from_iter(ids))).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn binary_payloads_are_base64() {
+        assert_eq!(Payload::of(b"{}".to_vec()), Payload::Text("{}".to_owned()));
+        assert_eq!(Payload::of(vec![255, 0]), Payload::Base64("/wA=".to_owned()));
+        assert_eq!(Payload::of(vec![255, 0]).into_text(), "\u{fffd}\0");
+    }
 }

@@ -2,7 +2,7 @@
 
 use judge_relay_store::operator::disqualifications as store;
 use judge_relay_store::operator::user_changes::{UserChange, UserInScope};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::user_changes::{self, Next, Worker};
@@ -27,7 +27,7 @@ command! {
 }
 
 /// The outcome of disqualifying or reinstating a user, or a preview of it.
-#[derive(Clone, Copy, Debug, Serialize, ToSchema)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, ToSchema)]
 pub struct DisqualificationAnswer {
     /// True if this is only a preview.
     pub dry_run: bool,

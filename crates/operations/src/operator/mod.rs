@@ -2,8 +2,10 @@
 
 pub mod actor_jobs;
 pub mod actors;
+pub mod caller;
 pub mod dead_letters;
 pub mod disqualifications;
+pub mod preview;
 pub mod rejudge;
 pub mod rejudge_batches;
 pub mod rejudge_items;

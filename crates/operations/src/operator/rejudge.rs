@@ -90,6 +90,6 @@ pub(crate) fn validate(command: Rejudge, lanes: &[String], validation: &mut Vali
 }
 
 /// The problems of a patch or a patched request, as those of the field `patch`.
-pub fn below_patch(problems: Vec<Violation>) -> Vec<InvalidField> {
+pub(super) fn below_patch(problems: Vec<Violation>) -> Vec<InvalidField> {
     problems.into_iter().map(|problem| InvalidField::below("$.patch", problem)).collect()
 }

@@ -9,20 +9,20 @@ use judge_relay_store::operator::rejudge_batches::patch_check::{self, PatchCheck
 use judge_relay_store::operator::rejudge_batches::repeats::REPEAT_MAX;
 use judge_relay_store::operator::rejudge_batches::shadows::{Choice, Unfinished};
 use judge_relay_store::operator::rejudge_batches::{self as store, BatchRow, Control, NewBatch};
-use judge_relay_store::problems::deletion;
-use judge_relay_store::reports::selection::queued::{self, Queued};
-use judge_relay_store::reports::selection::{Preview, Selection, narrowing};
+use judge_relay_store::problems::{self, deletion};
+use judge_relay_store::reports::selection::{Preview, Selection, narrowing, queued};
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
 use crate::common::command::{Input, Validation};
 use crate::common::creation::{Created, Key, stored_id, validate_key};
 use crate::delivery::lanes;
+use crate::operator::preview::PreviewAnswer;
 use crate::operator::rejudge::{self, Rejudge, RequestPatch, below_patch};
 use crate::operator::rejudge_items;
 use crate::problems::difference;
 use crate::reports::submissions::selection;
-use crate::{OperationError, Outcome, Session, command, done};
+use crate::{InvalidField, OperationError, Outcome, Session, command, done};
 
 /// The default of `open_max`.
 pub const OPEN_DEFAULT: i32 = 1_000;
@@ -89,14 +89,6 @@ command! {
     }
 }
 
-/// What a batch would do.
-pub struct BatchPreview {
-    pub found: Preview,
-    /// Only with a verdict filter.
-    pub queued: Option<Queued>,
-    pub patch: Option<PatchCheck>,
-}
-
 #[derive(Debug)]
 struct ValidBatch {
     new: NewBatch,
@@ -109,7 +101,7 @@ pub async fn create(
     session: Session<'_>,
     input: Input<CreateBatch>,
     key: Key,
-) -> Outcome<Created<BatchRow, BatchPreview>> {
+) -> Outcome<Created<BatchRow, PreviewAnswer>> {
     let (Session { pool, tenant, by, .. }, lanes) = (session, lanes::names(session).await?);
     let ValidBatch { new, patch, dry_run } =
         input.validated(|command, validation| validate(command, key, tenant, by, &lanes, validation))?;
@@ -127,7 +119,7 @@ pub async fn create(
             false => Some(Box::new(session.store(narrowing::until_now(pool, &new.selection)).await?)),
         };
         let (found, queued) = session.store(queued::preview_batch(pool, tenant, &new.selection, included)).await?;
-        return Ok(Created::DryRun(BatchPreview { found: Preview { narrowed, ..found }, queued, patch }));
+        return Ok(Created::DryRun(PreviewAnswer::of(Preview { narrowed, ..found }, queued, patch)));
     }
     let id = stored_id(session.store(store::create(pool, &new)).await?, new.id, "Batch")?;
     let (mut row, is_new) = (read(session, id).await?, id == new.id);
@@ -173,7 +165,8 @@ fn validate(
     ValidBatch { new, patch, dry_run: dry_run.unwrap_or(false) }
 }
 
-/// Refuses a batch whose selection would be incomplete, whose problem is deleted, or whose patch fits no newest match.
+/// Refuses a batch whose selection would be incomplete, whose problem is deleted or unknown, or whose patch fits no
+/// newest match.
 async fn check(
     session: Session<'_>,
     batch: &NewBatch,
@@ -182,10 +175,14 @@ async fn check(
 ) -> Outcome<Option<PatchCheck>> {
     let Session { pool, tenant, .. } = session;
     selection::require_index(session, &batch.selection).await?;
-    if let Some(problem_id) = &batch.selection.problem_id
-        && session.store(deletion::prevents_rejudges(pool, tenant, problem_id)).await?
-    {
-        return Err(OperationError::NotNow(deletion::DELETED.to_owned()));
+    if let Some(problem_id) = &batch.selection.problem_id {
+        if session.store(deletion::prevents_rejudges(pool, tenant, problem_id)).await? {
+            return Err(OperationError::NotNow(deletion::DELETED.to_owned()));
+        }
+        if !session.store(problems::is_known(pool, tenant, problem_id)).await? {
+            let rule = "must be a problem that was uploaded or has submissions; check the spelling";
+            return Err(vec![InvalidField::new("$.selection.problem_id", rule)].into());
+        }
     }
     let Some(patch) = patch else { return Ok(None) };
     let check = session.store(patch_check::check(pool, tenant, &batch.selection, include_queued, patch)).await?;

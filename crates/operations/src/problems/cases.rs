@@ -9,7 +9,7 @@ use judge_relay_package::stored_zip::{Entry, Part, StoredZip};
 use judge_relay_store::StoreError;
 use judge_relay_store::problems::files::{self, StoredFile};
 use judge_relay_store::problems::{Version, downloads};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::upload::on_thread;
@@ -19,7 +19,7 @@ use crate::{OperationError, Outcome, Session};
 pub const SHOWN_BYTES: u64 = 64 << 10;
 
 /// One test case, as the judge receives it.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ProblemCase {
     /// The number of the problem's version.
     pub version: i32,
@@ -33,7 +33,7 @@ pub struct ProblemCase {
 }
 
 /// The input or the expected output of a case.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct CaseFile {
     /// The first 64 KiB of the file. Invalid UTF-8 appears as U+FFFD.
     pub text: String,

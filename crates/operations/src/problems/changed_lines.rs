@@ -2,7 +2,7 @@
 
 use judge_relay_judging::problem::Definition;
 use judge_relay_judging::problem::difference::{Change, Subject};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use similar::{ChangeTag, TextDiff};
 use utoipa::ToSchema;
 
@@ -14,7 +14,7 @@ const FILE_BYTES_MAX: u64 = 4 << 10;
 const FILES_MAX: usize = 10;
 
 /// The changed lines of a case's input or answer.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ChangedFile {
     /// Its index in `changes`.
     pub change: usize,
@@ -22,7 +22,7 @@ pub struct ChangedFile {
 }
 
 /// A line that only one of two versions contains.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ChangedLine {
     /// True if it's in the new version, and false if it's in the old one.
     pub added: bool,

@@ -43,7 +43,7 @@ async fn test_data(session: Session<'_>, version: &Version) -> Outcome<File> {
 }
 
 /// A name for the zip that is safe in a header and as a path.
-pub fn file_name(version: &Version) -> String {
-    let id = version.problem_id.replace(|character: char| !character.is_ascii_alphanumeric(), "_");
-    format!("{id}-v{}.zip", version.number)
+pub fn file_name(problem_id: &str, number: i32) -> String {
+    let id = problem_id.replace(|character: char| !character.is_ascii_alphanumeric(), "_");
+    format!("{id}-v{number}.zip")
 }

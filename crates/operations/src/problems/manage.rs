@@ -6,7 +6,7 @@ use judge_relay_judging::problem::{MEMORY_MIB, OUTPUT_MIB, TIME_MS, UploadOption
 use judge_relay_store::problems::upload::NewVersion;
 use judge_relay_store::problems::{Version, deletion};
 use judge_relay_store::reports::selection::{self, Count, Selection};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::support::{self, Support};
@@ -35,7 +35,7 @@ command! {
 }
 
 /// The result of a deletion.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct DeletedProblem {
     pub problem_id: String,
     /// The number of versions that the problem had.
@@ -43,8 +43,12 @@ pub struct DeletedProblem {
 }
 
 /// What a deletion would affect.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = ProblemDeletionPreview)]
 pub struct DeletionPreview {
+    /// The number of versions that the problem has.
     pub versions: usize,
+    /// The submissions that could no longer be rejudged.
     pub submissions: Count,
 }
 

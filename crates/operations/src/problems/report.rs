@@ -10,7 +10,7 @@ use judge_relay_store::db::hidden_tenant::HiddenTenant;
 use judge_relay_store::operator::rejudge::count_outdated;
 use judge_relay_store::problems::{self, Version, deletion, listing};
 use judge_relay_store::reports::selection::Count;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
@@ -24,7 +24,7 @@ use crate::{OperationError, Outcome, Session};
 const VERSIONS_MAX: i64 = 50;
 
 /// One version of a problem. A version never changes.
-#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ProblemVersion {
     /// The ID of this version.
     pub id: Uuid,
@@ -47,7 +47,7 @@ pub struct ProblemVersion {
     pub policy: Policy,
     /// What decides whether an output is correct: `comparison`, `checker`, `interactor` or `manager`.
     #[schema(example = "comparison")]
-    pub judging: &'static str,
+    pub judging: String,
     pub convention: Convention,
     /// The arguments for the ICPC output comparison or validator.
     pub arguments: Vec<String>,
@@ -65,7 +65,7 @@ pub struct ProblemVersion {
     /// Whether submitters can see the data of all test cases.
     pub open: bool,
     /// What judges the file that the interactor writes: `comparison`, `checker` or null.
-    pub after_interactor: Option<&'static str>,
+    pub after_interactor: Option<String>,
     /// The file that a program can read instead of standard input.
     pub input_file: Option<String>,
     /// The file that a program can write to instead of standard output.
@@ -95,7 +95,7 @@ pub struct ProblemVersion {
 }
 
 /// Cases that earn points together.
-#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ProblemGroup {
     pub name: String,
     pub points: f64,
@@ -139,7 +139,7 @@ impl From<&Version> for ProblemVersion {
             memory_limit_mib: definition.limits.memory_mib,
             output_limit_mib: definition.limits.output_mib,
             policy: definition.policy,
-            judging,
+            judging: judging.to_owned(),
             convention: definition.judging.convention(),
             arguments,
             solution_count: definition.solutions.len(),
@@ -149,8 +149,8 @@ impl From<&Version> for ProblemVersion {
             samples: details.samples.iter().filter_map(|index| definition.cases.get(*index).cloned()).collect(),
             open: details.is_open,
             after_interactor: definition.after_interactor.as_ref().map(|after| match after {
-                AfterInteractor::Comparison => "comparison",
-                AfterInteractor::Checker(_) => "checker",
+                AfterInteractor::Comparison => "comparison".to_owned(),
+                AfterInteractor::Checker(_) => "checker".to_owned(),
             }),
             input_file: definition.named_files.input.clone(),
             output_file: definition.named_files.output.clone(),
@@ -179,7 +179,7 @@ impl ProblemVersion {
 }
 
 /// The checks that a version has passed.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = ProblemChecks)]
 pub struct Checks {
     /// Whether the judger has tried the problem's own programs, such as its checker, and found no fault. Null if the
@@ -207,7 +207,7 @@ impl Checks {
 }
 
 /// A version with its cases, along with the state of its problem.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ProblemReport {
     #[serde(flatten)]
     pub shown: ProblemVersion,
@@ -230,7 +230,7 @@ pub struct ProblemReport {
 }
 
 /// A page of problems.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ProblemList {
     /// The current version of each problem, sorted by problem ID.
     pub items: Vec<ProblemVersion>,

@@ -2,7 +2,9 @@
 //!
 //! Nothing can use the files before the last step. Retention deletes those of an upload that did not get there.
 
+use std::fs::File;
 use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,7 +21,7 @@ use judge_relay_store::problems::upload::{self, Addition, NewVersion};
 use judge_relay_store::problems::{Version, deletion};
 use judge_relay_store::reports::scales::{self, KeptScale};
 use judge_relay_store::reports::selection::Count;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
@@ -43,21 +45,22 @@ const CHUNK_PAUSE: Duration = Duration::from_millis(500);
 /// The most contests and courses for which an upload names the command that updates their points.
 const KEPT_SCALES_MAX: i64 = 5;
 const NO_JUDGE: &str = "the option verify needs a running judge; start one, or upload without that option";
-const STOPPED: &str =
+pub const STOPPED: &str =
     "this replica is shutting down, so the problem is unchanged; repeat the upload to resume its trial";
 
 /// An upload that has passed the checks which need no files.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Upload {
-    problem_id: String,
-    options: UploadOptions,
-    keeps_options: bool,
-    is_dry_run: bool,
-    demands: Demands,
+    pub problem_id: String,
+    pub options: UploadOptions,
+    pub keeps_options: bool,
+    pub is_dry_run: bool,
+    pub demands: Demands,
 }
 
 /// The result of an upload.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct UploadedProblem {
     #[serde(flatten)]
     pub current: ProblemVersion,
@@ -70,7 +73,7 @@ pub struct UploadedProblem {
     /// Everything that differs from the version that was current before the upload. Empty for a new problem.
     pub changes: Vec<Change>,
     /// Only in a dry run: the changed lines of up to ten inputs and answers that are at most 4 KiB each.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub changed_files: Vec<ChangedFile>,
     /// The options that this upload kept from the previous version, such as `time_limit_ms=1000`.
     pub kept_options: Vec<String>,
@@ -118,11 +121,11 @@ impl UploadedProblem {
 
 impl Upload {
     /// Refuses what can be refused before a long transfer.
-    pub fn begin(session: Session<'_>, problem_id: &str, options: UploadOptions) -> Outcome<Upload> {
+    pub fn begin(tenant: &str, problem_id: &str, options: UploadOptions) -> Outcome<Upload> {
         if let Some(rule) = id_problem(problem_id) {
             return Err(vec![InvalidField::new("problem_id", rule)].into());
         }
-        if let Some(rule) = submissions::tenant_problem(session.tenant) {
+        if let Some(rule) = submissions::tenant_problem(tenant) {
             return Err(vec![InvalidField::new("tenant", rule)].into());
         }
         judge_relay_package::check_values(&options).map_err(unreadable)?;
@@ -145,6 +148,13 @@ impl Upload {
         Upload { is_dry_run, ..self }
     }
 
+    /// The body of the request that does the same as [`finish`](Self::finish) with these local files.
+    pub async fn pack(&self, path: PathBuf, bytes_max: u64) -> Outcome<File> {
+        let options = self.options.clone();
+        let pack = move || Ok(judge_relay_package::zip_for_service(&path, &options, &bounds(bytes_max)));
+        on_thread(pack).await?.map_err(unreadable)
+    }
+
     /// Reads and stores the files, whose zip may have `bytes_max`.
     ///
     /// The thread that reads them cannot be stopped. It keeps `slot` until it ends, even if the caller has left.
@@ -158,7 +168,7 @@ impl Upload {
         stop: impl Future<Output = ()>,
     ) -> Outcome<UploadedProblem> {
         let Upload { problem_id, options, keeps_options, is_dry_run, demands } = self;
-        let bounds = Bounds { packed_bytes: bytes_max, unpacked_bytes: bytes_max.saturating_mul(UNPACKED_FACTOR) };
+        let bounds = bounds(bytes_max);
         let support = Support::read(session).await?;
         let previous = report::current(session, &problem_id).await?;
         let current = previous.clone().map(|version| (version.definition, version.details));
@@ -223,6 +233,10 @@ impl Upload {
         let (version, changed) = add_after_trial(session, new, previous, demands, stop, &mut warnings).await?;
         Ok(UploadedProblem { kept_options, ..UploadedProblem::of(session, &version, changed, changes, warnings).await })
     }
+}
+
+fn bounds(bytes_max: u64) -> Bounds {
+    Bounds { packed_bytes: bytes_max, unpacked_bytes: bytes_max.saturating_mul(UNPACKED_FACTOR) }
 }
 
 /// Names the command that gives a contest or course the problem's current points.

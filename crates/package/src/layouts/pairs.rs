@@ -125,7 +125,7 @@ pub fn find(tree: &Tree) -> Result<Vec<Case>, Error> {
     if (is_refused || cases.iter().all(is_of_student)) && tree.below("").chain([&*tree.top]).any(is_of_hand_in) {
         refuse!(
             "this looks like a download of hand-ins, and not like a problem; grade it on the dashboard's page \
-             Grading, or with `judge-relay submissions submit`"
+             Grading, or have someone with access to the database run `judge-relay submissions submit`"
         );
     }
     if !others.is_empty() {

@@ -70,12 +70,16 @@ pub struct Listing {
 
 /// `encoding` is that of the names, unless they're UTF-8.
 pub fn list(input: Input, encoding: Option<Encoding>) -> Result<Listing, Error> {
-    let (zip, raw) = match input {
-        Input::Local(path) if path.is_dir() => (None, list_folder(&path)?),
-        Input::Local(path) => list_zip(File::open(&path).map_err(|error| unreadable(path.display(), error))?)?,
-        Input::Uploaded(file) => list_zip(file)?,
-    };
+    let (zip, raw) = list_raw(input)?;
     Ok(with_decoded_names(zip, raw, encoding))
+}
+
+pub fn list_raw(input: Input) -> Result<(Option<Zip>, Vec<Raw>), Error> {
+    match input {
+        Input::Local(path) if path.is_dir() => Ok((None, list_folder(&path)?)),
+        Input::Local(path) => list_zip(File::open(&path).map_err(|error| unreadable(path.display(), error))?),
+        Input::Uploaded(file) => list_zip(file),
+    }
 }
 
 pub fn with_decoded_names(zip: Option<Zip>, raw: Vec<Raw>, encoding: Option<Encoding>) -> Listing {

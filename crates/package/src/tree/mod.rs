@@ -19,6 +19,7 @@ use std::rc::Rc;
 
 use flate2::read::DeflateDecoder;
 use judge_relay_judging::encoding::Encoding;
+use judge_relay_judging::problem::FileHash;
 use rawzip::{CompressionMethod, FileReader, ZipArchive};
 use unicode_normalization::UnicodeNormalization;
 
@@ -31,6 +32,9 @@ const ENTRIES_MAX: usize = 20_000;
 const PATH_BYTES_MAX: usize = 400;
 const HEAD_BYTES: u64 = 16 << 10;
 
+/// The hidden folder of a zip that has the checker or interactor from elsewhere on the uploader's machine.
+const OUTSIDE: &str = ".outside/";
+
 /// A path that is not listed, and reads as an empty file.
 pub const EMPTY_FILE: &str = "/dev/null";
 
@@ -40,6 +44,8 @@ pub const PACKAGE_FILES: [&str; 2] = ["problem.yaml", "domjudge-problem.ini"];
 pub struct Tree {
     zip: Option<Rc<ZipArchive<FileReader>>>,
     files: BTreeMap<String, Content>,
+    /// The files below [`OUTSIDE`].
+    outside: Rc<BTreeMap<String, Content>>,
     /// The extensions that were not in lower case, by the path with [`Tree::top`].
     extensions: Rc<BTreeMap<String, String>>,
     /// The folders above the problem, each with its `/`.
@@ -53,13 +59,29 @@ pub struct Tree {
 impl Tree {
     pub fn open(input: Input, encoding: Option<Encoding>) -> Result<Tree, Error> {
         let is_local = matches!(input, Input::Local(_));
-        Ok(Tree { is_local, ..Tree::of(listing::list(input, encoding)?, encoding)? })
+        let listing = listing::list(input, encoding)?;
+        let outside = listing.entries.iter().filter_map(|(name, entry)| match entry {
+            Entry::File(content) if name.starts_with(OUTSIDE) => {
+                Some((with_plain_extension(&name.nfc().collect::<String>()), content.clone()))
+            }
+            _ => None,
+        });
+        Ok(Tree { is_local, outside: Rc::new(outside.collect()), ..Tree::of(listing, encoding)? })
+    }
+
+    /// The files that came along for the program that an option names, and the path of its source among them.
+    pub fn outside(&self, option: &str) -> Option<(Tree, String)> {
+        let files = self.with_files(BTreeMap::clone(&self.outside)).within(&outside_folder(option));
+        let name = with_plain_extension(&split_folder(option).1.nfc().collect::<String>());
+        let source = files.below("").find(|path| split_folder(path).1 == name)?.to_owned();
+        Some((files, source))
     }
 
     pub fn of(Listing { zip, entries, .. }: Listing, encoding: Option<Encoding>) -> Result<Tree, Error> {
         let mut tree = Tree {
             zip: zip.map(Rc::new),
             files: BTreeMap::new(),
+            outside: Rc::default(),
             extensions: Rc::default(),
             top: String::new(),
             is_local: false,
@@ -126,6 +148,7 @@ impl Tree {
         Tree {
             zip: self.zip.clone(),
             files,
+            outside: Rc::clone(&self.outside),
             extensions: Rc::clone(&self.extensions),
             top: self.top.clone(),
             is_local: self.is_local,
@@ -256,7 +279,7 @@ impl Tree {
     }
 }
 
-fn reader_of<'a>(
+pub fn reader_of<'a>(
     zip: Option<&'a ZipArchive<FileReader>>,
     path: &str,
     content: &Content,
@@ -285,6 +308,11 @@ fn reader_of<'a>(
         }
         (FileLocation::Zip { .. }, None) => Err(unreadable(path, "its zip is missing")),
     }
+}
+
+/// Where a zip has the files of the program that an option names.
+pub fn outside_folder(option: &str) -> String {
+    format!("{OUTSIDE}{:.16}/", FileHash::of(option.as_bytes()).to_string())
 }
 
 pub fn unreadable(path: impl Display, why: impl Display) -> Error {

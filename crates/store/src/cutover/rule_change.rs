@@ -30,12 +30,12 @@ pub enum RuleRefusal {
     NothingScheduled,
     #[error(
         "must not be in the future while submissions are live, because they'd return to the old pipeline until then; \
-         make the change at that time, or run `judge-relay cutover shadow` first"
+         make the change at that time, or first set the percentage to 0 and remove all contests"
     )]
     InterruptsLive,
     #[error(
         "can't be removed by itself, because the scheduled switch would happen now; confirm that with a percentage, \
-         or call the switch off with `judge-relay cutover shadow`"
+         or call the switch off by also setting the percentage to 0 and removing all contests"
     )]
     SwitchesEarly,
     #[error("must name only listed contests, and {0:?} isn't listed")]

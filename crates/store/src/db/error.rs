@@ -21,7 +21,7 @@ const FOLLOWS_ANOTHER_ERROR: &str = "25P02";
 const PROBLEM_TRIGGER: &str = "judge_requests_linked";
 
 const MISSING_ROW: &str = "a row that the service needs is missing, so its table was probably truncated or is hidden by \
-    row-level security; `judge-relay check` names the table";
+    row-level security; someone with access to the database can find the table with `judge-relay check`";
 
 /// Causes by the beginning of PostgreSQL's error code.
 const CAUSES: [(HealthCause, &[&str]); 6] = [

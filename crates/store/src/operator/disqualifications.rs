@@ -12,7 +12,7 @@ use chrono::{DateTime, Utc};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::submission::operator::follow_disqualification;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -52,7 +52,7 @@ impl<'a> UserInScope<'a> {
 
 row! {
     /// A user whose submissions don't count, either anywhere or in one contest or course.
-    #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct Disqualification {
         /// The disqualification's ID.
         pub id: Uuid,

@@ -22,7 +22,8 @@ use crate::{OwnRule, Pool, RefusedRows, StoreError, StoreResult};
 pub const LANE: &str = "rejudge";
 
 /// Why a submission without a request is refused.
-pub const NO_REQUEST: &str = "it cannot be rejudged: it has no source; add one with `submissions import FILE --update`";
+pub const NO_REQUEST: &str = "it cannot be rejudged: it has no source; someone with access to the database can add one \
+    with `submissions import FILE --update`";
 
 /// Why a submission that another pipeline has taken over is refused.
 const HANDED_OVER: &str = "it was handed over to the old pipeline, so a verdict here would count it twice";

@@ -65,6 +65,19 @@ pub async fn is_tried(pool: &Pool, version: Uuid) -> StoreResult<bool> {
     Ok(statement.get_result(&mut pool.get().await?).await?)
 }
 
+/// Whether the tenant has uploaded the problem, or has or had submissions for it.
+pub async fn is_known(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<bool> {
+    let statement = sql!(
+        "select exists (select from problem_versions where (tenant, problem_id) = ({tenant}, {problem_id}))
+             or exists (select from problem_stats where (tenant, problem_id) = ({tenant}, {problem_id}))
+             or (select id from submissions where tenant = any(array[{tenant}]) and problem_id = {problem_id}
+                 order by tenant, id desc limit 1) is not null",
+        tenant,
+        problem_id
+    );
+    Ok(statement.get_result(&mut pool.get().await?).await?)
+}
+
 /// The version with this id, of whichever tenant.
 pub async fn version(connection: &mut AsyncPgConnection, id: Uuid) -> StoreResult<Option<Version>> {
     let statement = sql!("select row_to_json(v)::text from problem_versions v where id = {id}", id);

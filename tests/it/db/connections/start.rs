@@ -51,7 +51,7 @@ async fn a_process_is_ready_from_the_first_writable_migrated_database_on() {
     postgres.start_again().unwrap();
     readiness(&service, 503, "PostgreSQL is read-only").await;
     postgres.reconfigure(&[]).unwrap();
-    readiness(&service, 503, "not migrated; run `judge-relay migrate`").await;
+    readiness(&service, 503, "not migrated; someone with access to it has to run `judge-relay migrate`").await;
     assert!(!is_healthy() && !service.log().contains("ready: "), "{}", service.log());
     assert!(run_on(&postgres.url(), &["migrate"]).status.success());
     readiness(&service, 200, r#""ready":true"#).await;

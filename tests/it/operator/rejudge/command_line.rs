@@ -104,7 +104,7 @@ async fn commands_refuse_a_tenant_until_it_has_a_token() {
     let database = TestDatabase::fresh().await;
     let commands = [
         "submissions list",
-        "rejudge batch --problem p",
+        "rejudge batch --user u",
         "events replay --problem p",
         "cancel --user u --confirm",
         "tokens list",

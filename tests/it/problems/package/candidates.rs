@@ -41,7 +41,7 @@ async fn upload_with(
     let options = UploadOptions { checker: Some("c.py".to_owned()), ..UploadOptions::default() };
     let session = session(database);
     let demands = Demands { timeout_seconds: Some(timeout_seconds), ..Demands::default() };
-    Upload::begin(session, "p", options)?
+    Upload::begin(session.tenant, "p", options)?
         .demand(demands)
         .finish(session, Input::Uploaded(file), 1 << 20, slot, stop)
         .await
@@ -158,7 +158,7 @@ async fn a_candidate_that_was_never_tried_stays_out() {
         let interrupt = async {
             until_waiting(&database).await;
             match change {
-                "stop" => assert_eq!(verify::stop_all(session, "p").await.unwrap()[0].version, 2),
+                "stop" => assert_eq!(verify::stop_all(session, "p").await.unwrap().items[0].version, 2),
                 "timeout" => database.execute("update verifications set deadline_at = clock_timestamp()").await,
                 _ => assert_eq!(manage::delete(session, "p").await.unwrap().versions, 1),
             }

@@ -64,5 +64,5 @@ async fn an_unknown_judge_changes_no_rule() {
     let interactor = [("talk.cpp", "#include \"testlib.h\"")];
     let version = upload(&database, &interactor, json!({"interactor": "talk.cpp"})).await.unwrap().current;
     assert_eq!(version.convention, Convention::Testlib);
-    assert_eq!(version.after_interactor, Some("comparison"));
+    assert_eq!(version.after_interactor.as_deref(), Some("comparison"));
 }

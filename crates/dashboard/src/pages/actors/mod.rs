@@ -15,7 +15,7 @@ use maud::{Markup, html};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{empty, header, maybe_time, verbatim, with_code};
+use crate::parts::{empty, header, maybe_time, verbatim};
 
 /// A crash is highlighted for this long, because the restart is usually over before the page's next update.
 const CRASH_IS_RECENT: TimeDelta = TimeDelta::seconds(15);
@@ -37,7 +37,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let body = html! {
         (header(context, L::Actors, L::ActorsHelp, &html! {}))
         @if context.may_operate() && !context.may_control() {
-            p.quiet { (with_code(context.label(L::NeedsSharedControls))) }
+            p.quiet { (context.label(L::NeedsSharedControls)) }
         }
         @if processes.is_empty() { section.sheet.bare { (empty(context, L::NoProcess)) } } @else {
             section.sheet.bare #way {

@@ -86,7 +86,7 @@ pub(super) fn list(context: &PageContext, facts: &Panel<Facts>, notices: &[Notic
                     @if !is_wall {
                         @if let Some(detail) = &notice.detail { p { (context.message(detail)) } }
                         @if let Some(cause) = &notice.cause { p { (context.phrase(cause)) } }
-                        p { (context.phrase(&notice.advice_phrase)) }
+                        p { (context.phrase(&notice.advice_phrase)) @if let Some(who) = notice.who_runs() { " " (context.phrase(&who)) } }
                         @if let Some(label) = whom_to_ask(context, notice.advice_phrase.text) { p { (context.label(label)) } }
                     }
                 }

@@ -11,8 +11,9 @@ mod source;
 mod webhooks;
 
 use judge_relay_api::error::ApiError;
-use judge_relay_api::reads::{self, SubmissionAnswer};
+use judge_relay_api::reads;
 use judge_relay_api::report;
+use judge_relay_operations::reports::submissions::SubmissionAnswer;
 use judge_relay_operations::reports::submissions::current_status::case_phrase;
 use judge_relay_operations::reports::submissions::judgings::list as list_judgings;
 use judge_relay_protocol::submission::State;
@@ -36,7 +37,7 @@ use crate::parts::{Button, badge, copy, copyable, maybe_time, time, verbatim};
 pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiError> {
     let api = &context.api;
     let journey = reads::journey(api, &context.caller, id).await?;
-    let mut answer = SubmissionAnswer::of(&context.caller, &journey, report::bounded(api, &journey).await?);
+    let mut answer = reads::answer(&context.caller, &journey, report::bounded(api, &journey).await?);
     let webhooks = api.store(deliveries::of_submission(&api.pool, &context.caller.tenant, answer.summary.id)).await?;
     let webhooks = context.caller.view(webhooks);
     answer.place.add_webhooks(&webhooks);

@@ -173,12 +173,21 @@ pub fn single(raw: &RawValue, key: Result<String, InvalidField>, lanes: &[String
 }
 
 /// Checks a submission that comes from elsewhere than the API, by the same rules.
-pub fn read_submission(body: &str, key: &str, lanes: &[String]) -> Result<NewSubmission, Vec<InvalidField>> {
+pub fn read_submission(body: &str, key: &str, lanes: &[String]) -> Checked {
+    let (raw, key) = read_json_and_key(body, key)?;
+    single(raw, key, lanes)
+}
+
+/// Checks only what's needed to send such a submission to the API.
+pub fn read_json_and_key<'a>(
+    body: &'a str,
+    key: &str,
+) -> Result<(&'a RawValue, Result<String, InvalidField>), Vec<InvalidField>> {
     let body = body.strip_prefix('\u{feff}').unwrap_or(body);
     let raw: &RawValue =
         serde_json::from_str(body).map_err(|error| vec![InvalidField::new("$", format!("must be JSON: {error}"))])?;
     let key = key_problem(key).map_or_else(|| Ok(key.to_owned()), |rule| Err(InvalidField::new("key", rule)));
-    single(raw, key, lanes)
+    Ok((raw, key))
 }
 
 /// Checks the body of a batch: each item on its own. The error is of the batch as a whole.

@@ -5,19 +5,26 @@ use judge_relay_protocol::heng::request::Warning;
 use judge_relay_store::StoreResult;
 use judge_relay_store::delivery::submissions::{self, Mode, NewSubmission, Submitted};
 use judge_relay_store::operator::exclusions;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::short_form;
 use crate::delivery::languages::LanguageNames;
 use crate::{OperationError, Outcome, Session};
 
-#[derive(Clone, Debug, Serialize)]
+pub const KEY_CANCELLED: &str = "the key was cancelled; use a new key";
+
+pub fn key_belongs_to(id: SubmissionId) -> String {
+    format!("the key belongs to submission {id}, which has different content")
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Receipt {
     pub id: SubmissionId,
     /// Whether an earlier request with the same key has created it.
+    #[serde(skip_deserializing)]
     pub replayed: bool,
     pub mode: Mode,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
 }
 
@@ -41,15 +48,13 @@ async fn store(
     let stored = session.store(write).await?;
     let receipt = |id, mode| Ok(Receipt { id, replayed: id != new.id, mode, warnings });
     let invalid = |problem| Err(OperationError::Invalid(vec![problem]));
-    let (key, refuse) = (&new.idempotency_key, |why| Err(OperationError::NotNow(why)));
+    let refuse = |why| Err(OperationError::NotNow(why));
     match stored.first() {
         Some(Submitted::New) => receipt(new.id, Mode::Live),
         Some(Submitted::Known(id)) => receipt(*id, Mode::Live),
         Some(Submitted::Shadow(id)) => receipt(*id, Mode::Shadow),
-        Some(Submitted::KeyCancelled) => refuse(format!("key {key} was cancelled; use a new key")),
-        Some(Submitted::KeyTaken(id)) => {
-            refuse(format!("key {key} belongs to submission {id}, which has different content"))
-        }
+        Some(Submitted::KeyCancelled) => refuse(KEY_CANCELLED.to_owned()),
+        Some(Submitted::KeyTaken(id)) => refuse(key_belongs_to(*id)),
         Some(Submitted::NoProblem) => invalid(short_form::no_problem("$")),
         Some(Submitted::OtherLanguage { languages }) => invalid(short_form::other_language("$", languages)),
         Some(Submitted::SourceTooLarge { room, bytes }) => invalid(short_form::too_large("$", *room, *bytes)),

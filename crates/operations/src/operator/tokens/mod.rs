@@ -32,9 +32,9 @@ command! {
         /// The name that's shown in lists and in the audit log. It must be unique among live tokens.
         #[schema(min_length = 1, max_length = 128)]
         pub name: String,
-        /// The token's tenant.
+        /// The token's tenant. The default is the caller's tenant.
         #[schema(min_length = 1, max_length = 128)]
-        pub tenant: String,
+        pub tenant: Option<String>,
         /// The token's role.
         pub role: Role,
         /// Whether the token can control the lanes and actors, which all tenants share. If you leave this out, operator
@@ -48,7 +48,6 @@ command! {
 
 command! {
     /// A token's settings. Any fields that you leave out of a request stay unchanged.
-    #[derive(serde::Serialize)]
     pub struct TokenSettings {
         /// Whether the token can control the lanes and actors, which all tenants share.
         pub shared_controls: Option<bool>,
@@ -58,7 +57,6 @@ command! {
         /// The values that you last read for any of the other fields. If one of them has changed since, the request is
         /// rejected with a 409.
         #[schema(value_type = Option<Object>, write_only)]
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub expected: Option<Expected>,
     }
 }
@@ -88,9 +86,9 @@ impl Authority {
     }
 }
 
-fn validate(new: NewToken, validation: &mut Validation) -> NewToken {
+fn validate(new: NewToken, own_tenant: &str, validation: &mut Validation) -> NewToken {
     validation.check("$.name", name_problem(&new.name));
-    validation.check("$.tenant", token_tenant_problem(&new.tenant));
+    validation.check("$.tenant", token_tenant_problem(new.tenant.as_deref().unwrap_or(own_tenant)));
     if new.shared_controls == Some(true) && !new.role.operates() && !validation.is_reported("$.role") {
         validation.report("$.shared_controls", "needs the role operator or admin");
     }
@@ -100,7 +98,9 @@ fn validate(new: NewToken, validation: &mut Validation) -> NewToken {
 
 /// Creates a token, and returns it with its secret. The first token of a tenant creates the tenant.
 pub async fn create(session: Session<'_>, authority: Authority, input: Input<NewToken>) -> Outcome<(Token, String)> {
-    let NewToken { name, tenant, role, shared_controls, expires_at } = input.validated(validate)?;
+    let NewToken { name, tenant, role, shared_controls, expires_at } =
+        input.validated(|new, validation| validate(new, session.tenant, validation))?;
+    let tenant = tenant.unwrap_or_else(|| session.tenant.to_owned());
     let (row, secret) = (TokenRow { name, tenant, role }, fresh_token());
     let grant = Grant::Create(&row.tenant, Settings { shared_controls, expires_at: Some(expires_at) });
     let (error, reason) = match authority.manager(session).decide(grant) {
@@ -195,9 +195,10 @@ mod tests {
 
     #[test]
     fn every_problem_of_a_token_is_listed() {
-        let text = r#"{"name":"","role":"king","shared_controls":true,"more":1}"#;
+        let text = r#"{"name":"","tenant":"","role":"king","shared_controls":true,"more":1}"#;
         let raw: Box<RawValue> = serde_json::from_str(text).expect("JSON");
-        let problems = NewToken::read(&raw).validated(validate).expect_err("refused");
+        let validated = NewToken::read(&raw).validated(|new, validation| validate(new, "own", validation));
+        let problems = validated.expect_err("refused");
         let paths: Vec<String> = problems.into_iter().map(|problem| problem.path).collect();
         assert_eq!(paths, ["$.more", "$.name", "$.tenant", "$.role"]);
     }

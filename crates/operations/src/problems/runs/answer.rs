@@ -6,15 +6,16 @@ use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::OrUnknown;
 use judge_relay_store::problems::runs::{FailureRow, LIFETIME_MINUTES, RunRow};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::common::redaction::{Clearance, Redact};
 use crate::reports::submissions::details::Details;
+use crate::reports::submissions::judgings::{CaseResult, read_case_result};
 
 /// A run. You can read it for ten minutes after it ends.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Run {
     pub id: Uuid,
     pub state: RunState,
@@ -34,14 +35,14 @@ pub struct Run {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub checker_failure: Option<CheckerFailure>,
-    /// The same cases in the form of a submission's, for pages and terminals.
-    #[serde(skip)]
+    /// The same cases in the form that submissions use. Left out unless you read the run with `details=true`.
+    #[serde(default, skip_serializing_if = "Details::is_empty")]
     pub details: Details,
 }
 
 /// The state of a run. A run is `finished` once it has a verdict of any kind. It's `failed` if it was canceled or the
 /// service couldn't get a verdict.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RunState {
     Pending,
@@ -66,14 +67,15 @@ impl RunState {
 }
 
 /// What the program did with one input.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct RunCase {
     /// The sample's name, or the number of the input, starting at 1.
     pub name: String,
     /// If the case doesn't have an expected output, `accepted` means that the program exited with code 0 and stayed
     /// within the limits.
     #[schema(value_type = String, example = "accepted")]
-    pub verdict: &'static str,
+    #[serde(deserialize_with = "read_case_result")]
+    pub verdict: CaseResult,
     /// The first 2 KiB of the input.
     pub input: Excerpt,
     /// The first 2 KiB of the expected output.
@@ -103,7 +105,7 @@ pub struct RunCase {
 }
 
 /// Why a run didn't get a verdict. A new run may succeed.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct RunFailure {
     /// `expired`, `cancelled`, `problem_deleted`, `language_failing`, `test_data_failing`, or the cause that would have
     /// parked a submission.
@@ -114,6 +116,10 @@ pub struct RunFailure {
 }
 
 impl Run {
+    pub fn without_details(self) -> Run {
+        Run { details: Details::default(), ..self }
+    }
+
     pub(super) fn of(id: Uuid, row: RunRow) -> Run {
         let state = RunState::of(&row.state);
         let mut details = Details::for_operators(&row.report.unwrap_or_default());

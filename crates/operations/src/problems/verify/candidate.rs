@@ -18,7 +18,7 @@ use crate::problems::support::is_judge_running;
 use crate::problems::upload::{invalid, overtaken};
 use crate::{OperationError, Outcome, Session};
 
-/// The usual wait for a trial without solutions. Many proxies end a silent request after a minute.
+/// The usual wait for a trial without solutions.
 const TRIAL_SECONDS: u16 = 45;
 /// The same with solutions. Our clients give up after ten minutes.
 const VERIFY_SECONDS: u16 = 540;
@@ -45,7 +45,10 @@ impl Demands {
     /// A verification doesn't last any longer.
     pub const TIMEOUT_SECONDS_MAX: u16 = DEFAULT_TIMEOUT_SECONDS as u16;
 
-    fn timeout(self) -> Duration {
+    /// A command waits this long in one request. Many proxies end a silent request after a minute.
+    pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(TRIAL_SECONDS as u64);
+
+    pub fn timeout(self) -> Duration {
         let usual = if self.verifies { VERIFY_SECONDS } else { TRIAL_SECONDS };
         Duration::from_secs(self.timeout_seconds.unwrap_or(usual).into())
     }

@@ -23,7 +23,7 @@ use uuid::Uuid;
 pub use self::candidate::Demands;
 use self::plan::{Plan, Requester};
 pub use self::programs::CompileFailure;
-pub use self::report::{Verification, WaitingSolution};
+pub use self::report::{StoppedVerifications, Verification, WaitingSolution};
 pub use self::steps::advance;
 pub use self::trials::Trial;
 use super::upload::UploadedProblem;
@@ -148,13 +148,13 @@ pub async fn stop(session: Session<'_>, id: Uuid) -> Outcome<Verification> {
 }
 
 /// Stops the unfinished verifications of all versions of a problem.
-pub async fn stop_all(session: Session<'_>, problem_id: &str) -> Outcome<Vec<Verification>> {
+pub async fn stop_all(session: Session<'_>, problem_id: &str) -> Outcome<StoppedVerifications> {
     super::report::find(session, problem_id, None).await?;
     let mut stopped = Vec::new();
     for id in session.store(verifications::unfinished_of(session.pool, session.tenant, problem_id)).await? {
         stopped.push(stop(session, id).await?);
     }
-    Ok(stopped)
+    Ok(StoppedVerifications { items: stopped })
 }
 
 /// The version's newest verification of this kind.

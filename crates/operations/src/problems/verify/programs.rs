@@ -8,14 +8,14 @@ use std::collections::BTreeSet;
 use judge_relay_judging::job::result::ProblemProgram;
 use judge_relay_judging::problem::{Definition, FileHash, Included};
 use judge_relay_store::problems::Version;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::checker;
 use super::plan::{Entry, Plan, Stage};
 
 /// One of the problem's own programs that doesn't compile or has a syntax error.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CompileFailure {
     pub program: ProblemProgram,
     /// The compiler's message, with the author's file names and line numbers.

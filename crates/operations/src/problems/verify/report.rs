@@ -5,7 +5,7 @@ use judge_relay_judging::problem::{Label, SkippedSolution};
 use judge_relay_protocol::Verdict;
 use judge_relay_store::problems::Version;
 use judge_relay_store::problems::verifications::VerificationRow;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
@@ -19,7 +19,7 @@ const NO_SECOND_PASS: &str = "the verification fails, because no accepted soluti
                               a macro such as DOMJUDGE";
 
 /// The progress and result of verifying one version of a problem.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[cfg_attr(test, derive(Default))]
 pub struct Verification {
     pub id: Uuid,
@@ -46,7 +46,6 @@ pub struct Verification {
     /// reached a second pass. With `checker_only`, it's true if all of those programs have passed their trial.
     pub passed: bool,
     /// Whether it tries to derive a time limit.
-    #[serde(skip)]
     pub derives_time_limit: bool,
     #[serde(skip)]
     pub(super) is_time_limit_guessed: bool,
@@ -61,8 +60,14 @@ pub struct Verification {
     pub(super) reason_for_wait: Option<String>,
 }
 
+/// The verifications that were stopped.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct StoppedVerifications {
+    pub items: Vec<Verification>,
+}
+
 /// A solution that doesn't have a result yet.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct WaitingSolution {
     pub path: String,
     pub language: String,

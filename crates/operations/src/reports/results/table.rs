@@ -7,12 +7,12 @@ use chrono::{DateTime, Utc};
 use judge_relay_judging::problem::scoring::Points;
 use judge_relay_package::natural_order;
 use judge_relay_store::reports::result_table::Cell;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
 /// A page of the results table, which has a row for each user and a column for each problem.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ResultTable {
     /// The problems for which at least one user on this page has a cell.
     pub problems: Vec<ResultProblem>,
@@ -34,7 +34,7 @@ pub enum RowOrder {
 }
 
 /// A column of the results table.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ResultProblem {
     pub problem_id: String,
     pub problem_name: Option<String>,
@@ -43,7 +43,7 @@ pub struct ResultProblem {
 }
 
 /// The results of one user.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct ResultRow {
     pub user_id: String,
     pub user_name: Option<String>,
@@ -62,7 +62,7 @@ pub struct ResultRow {
 }
 
 /// A user's result for one problem.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ResultCell {
     /// Whether the user has an accepted submission.
     pub solved: bool,

@@ -52,7 +52,6 @@ pub struct Export {
     trust_submitted_at: bool,
     /// `None` after the last part.
     packer: Option<Packer>,
-    totals: Totals,
 }
 
 impl Export {
@@ -72,13 +71,7 @@ impl Export {
             }),
         };
         session.store(async { audit::record(&mut *session.pool.get().await?, &action).await }).await?;
-        Ok(Export {
-            ids,
-            done: 0,
-            trust_submitted_at: filter.trust_submitted_at,
-            totals: packer.totals,
-            packer: Some(packer),
-        })
+        Ok(Export { ids, done: 0, trust_submitted_at: filter.trust_submitted_at, packer: Some(packer) })
     }
 
     /// The next bytes of the zip, which are never empty. Only the last part has the zip's directory, without which
@@ -97,7 +90,6 @@ impl Export {
             if packer.totals.files > ENTRIES_MAX {
                 return Err(too_large());
             }
-            self.totals = packer.totals;
             self.packer = Some(packer);
             if !part.is_empty() {
                 return Ok(Some(part));
@@ -107,11 +99,11 @@ impl Export {
     }
 
     /// The whole zip in a temporary file, ready to be read from its start.
-    pub async fn into_file(mut self, session: Session<'_>) -> Outcome<(File, Totals)> {
+    pub async fn into_file(mut self, session: Session<'_>) -> Outcome<File> {
         let mut file = on_thread(tempfile::tempfile).await?;
         while let Some(part) = self.next_part(session).await? {
             file = on_thread(move || file.write_all(&part).map(|()| file)).await?;
         }
-        Ok((on_thread(move || file.rewind().map(|()| file)).await?, self.totals))
+        on_thread(move || file.rewind().map(|()| file)).await
     }
 }

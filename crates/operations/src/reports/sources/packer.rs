@@ -13,8 +13,8 @@ use judge_relay_protocol::Verdict;
 use judge_relay_protocol::heng::request::{Program, Source};
 use judge_relay_store::reports::result_table::sources::{ExpiredResult, Extent, StoredSource};
 use rawzip::time::UtcDateTime;
-use rawzip::{CompressionMethod, ZipArchiveWriter};
-use serde::Serialize;
+use rawzip::{CompressionMethod, RECOMMENDED_BUFFER_SIZE, ZipArchive, ZipArchiveWriter};
+use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::paths::Names;
@@ -36,14 +36,24 @@ const HEADINGS: [&str; 11] = [
     "folder",
 ];
 
-/// What a zip has.
-#[derive(Clone, Copy, Debug, Default, Serialize)]
+/// What a zip has. It's the zip's comment, because a download's headers are sent before it's known.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct Totals {
     /// The submissions with their source.
     pub sources: usize,
     /// Those that are only in the list.
     pub without_source: usize,
     pub files: usize,
+}
+
+impl Totals {
+    /// Fails unless the zip is complete. Afterward, the file is ready to be read from its start.
+    pub fn of(mut zip: &File) -> io::Result<Totals> {
+        let archive = ZipArchive::from_file(zip.try_clone()?, &mut vec![0; RECOMMENDED_BUFFER_SIZE]);
+        let totals = serde_json::from_reader(archive.map_err(io::Error::other)?.comment())?;
+        zip.rewind()?;
+        Ok(totals)
+    }
 }
 
 /// Hands out the zip's bytes, which its writer gives back only at the end.
@@ -138,6 +148,7 @@ impl Packer {
     pub(super) fn finish(mut self) -> io::Result<Vec<u8>> {
         self.list.rewind()?;
         add_entry(&mut self.zip, &mut self.compressor, LIST_NAME, judge_relay_base::clock::now(), self.list.get_ref())?;
+        self.zip.set_comment(serde_json::to_vec(&self.totals)?);
         self.zip.finish().map_err(io::Error::other)?.flush()?;
         Ok(take_all(&self.written))
     }

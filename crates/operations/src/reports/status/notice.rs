@@ -6,6 +6,7 @@ use utoipa::ToSchema;
 use super::code::Rule;
 use super::{Harm, NoticeCode, StatusText, Subject};
 use crate::common::phrase::{Argument, Phrase, Text};
+use crate::common::shell;
 use crate::delivery::database_disk;
 
 /// A notice about something that an operator should know.
@@ -59,6 +60,11 @@ impl Notice {
         self.other_tenant.is_none() && (self.explains_stall || is_backlog && !is_about_events)
     }
 
+    /// The sentence that follows the advice if a token isn't enough to run its commands.
+    pub fn who_runs(&self) -> Option<Phrase> {
+        who_runs(&self.advice_phrase)
+    }
+
     /// The list to show when only the `current` notices could be read, which would claim too much by themselves.
     pub fn completed(mut current: Vec<Notice>, last_known: Option<Vec<Notice>>) -> Vec<Notice> {
         let mut others = last_known.unwrap_or_else(|| vec![Notice::new(NoticeCode::StatusUnknown, [])]);
@@ -75,7 +81,7 @@ impl Notice {
         Notice {
             urgent: is_urgent,
             text: phrase.to_string(),
-            advice: advice.to_string(),
+            advice: in_english(&advice),
             code,
             detail: None,
             phrase,
@@ -110,13 +116,13 @@ impl Notice {
 
     pub(super) fn advising(self, advice: StatusText) -> Notice {
         let advice = Phrase::new(for_this_installation(advice.into()), []);
-        Notice { advice: advice.to_string(), advice_phrase: advice, ..self }
+        Notice { advice: in_english(&advice), advice_phrase: advice, ..self }
     }
 
     /// Puts commands where its advice has `{}`.
     pub(super) fn with_commands(self, commands: impl IntoIterator<Item = String>) -> Notice {
         let advice = Phrase::new(self.advice_phrase.text, commands.into_iter().map(Argument::Command));
-        Notice { advice: advice.to_string(), advice_phrase: advice, ..self }
+        Notice { advice: in_english(&advice), advice_phrase: advice, ..self }
     }
 
     /// Under `up`, advice about PostgreSQL's disk names the folder. Only administrators see its path.
@@ -125,7 +131,7 @@ impl Notice {
         let folder =
             if shows_path { Argument::verbatim(path.display()) } else { Argument::text(StatusText::DataFolder) };
         let advice = Phrase::new(StatusText::OwnDiskAdvice, [folder]);
-        Notice { advice: advice.to_string(), advice_phrase: advice, ..self }
+        Notice { advice: in_english(&advice), advice_phrase: advice, ..self }
     }
 
     pub(super) fn about(self, subject: Subject) -> Notice {
@@ -135,6 +141,18 @@ impl Notice {
     pub(super) fn on(self, page: &str) -> Notice {
         Notice { page: Some(page.to_owned()), ..self }
     }
+}
+
+fn in_english(advice: &Phrase) -> String {
+    who_runs(advice).map_or_else(|| advice.to_string(), |who| format!("{advice} {who}"))
+}
+
+/// `up` is only named as a process. With a token, `status` would show no more than the notice that advises it.
+fn who_runs(advice: &Phrase) -> Option<Phrase> {
+    let text = advice.to_string();
+    let mut commands = text.split('`').filter_map(|quoted| quoted.strip_prefix("judge-relay "));
+    let needs_database = commands.any(|words| words == "status" || words != "up" && shell::needs_database(words));
+    needs_database.then(|| Phrase::new(StatusText::NeedsDatabase, []))
 }
 
 /// Advice about the address of a part, or the network to it, does not apply if `up` runs that part.

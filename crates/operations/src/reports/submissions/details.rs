@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use super::judgings::case_result;
+use super::judgings::{CaseResult, case_result, read_case_result};
 use super::secrets::Secrets;
 
 /// The cases, explanations and compiler message of one verdict.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, ToSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[schema(as = VerdictDetails)]
 pub struct Details {
     /// The test cases.
@@ -18,7 +18,7 @@ pub struct Details {
     /// The compiler's output for the user's program, without the source lines of the problem's files. Null for viewers.
     pub compile_message: Option<String>,
     /// What the program did in up to ten failing cases. Secret cases are left out.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub explanations: Vec<Explanation>,
     /// The sandbox that judged it. Only operators get it, in a read of the submission.
     #[serde(skip)]
@@ -27,7 +27,7 @@ pub struct Details {
     #[serde(skip)]
     pub checker_failure: Option<CheckerFailure>,
     #[serde(skip)]
-    secrets: Secrets,
+    pub(super) secrets: Secrets,
 }
 
 impl Details {
@@ -51,6 +51,10 @@ impl Details {
             checker_failure: CheckerFailure::read(&report["checker_failure"]),
             secrets,
         }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        *self == Details::default()
     }
 
     /// Removes what only operators may see.
@@ -95,7 +99,7 @@ impl Details {
 }
 
 /// A case as the judge reported it. Fields that were missing or had the wrong type are null.
-#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ReportedCase {
     /// The judge's own name for the result.
@@ -126,7 +130,8 @@ pub struct ReportedCase {
     pub name: Option<String>,
     /// The case's result. It uses the same names as a submission's verdict, plus `not_run` and `system_error`.
     #[schema(value_type = String, example = "wrong_answer")]
-    pub verdict: &'static str,
+    #[serde(deserialize_with = "read_case_result")]
+    pub verdict: CaseResult,
     /// The wall time in milliseconds, if the judge reports it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]

@@ -12,14 +12,14 @@ use judge_relay_protocol::states::JudgingState;
 use judge_relay_store::OrUnknown;
 use judge_relay_store::problems::languages;
 use judge_relay_store::reports::journey::judgings::{self, JudgingRow};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, de};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::{OperationError, Outcome, Session};
 
 /// One generation of a submission. Anything that retention has deleted is null or empty.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Judging {
     /// The generation, which is 1 for the first judging and goes up with each rejudge.
     pub generation: i32,
@@ -72,9 +72,18 @@ pub async fn list(session: Session<'_>, id: Uuid) -> Outcome<Vec<Judging>> {
     Ok(rows.into_iter().map(|row| judging(row, &site)).collect())
 }
 
+/// A verdict, `not_run` or `system_error`. Without the alias, serde would try to borrow it from the JSON text.
+pub type CaseResult = &'static str;
+
 /// The result of a case, from the judge's word for it.
-pub fn case_result(kind: &str) -> &'static str {
+pub fn case_result(kind: &str) -> CaseResult {
     case_verdict(kind).map_or(if kind == "Unjudged" { "not_run" } else { "system_error" }, Verdict::as_str)
+}
+
+pub(crate) fn read_case_result<'de, D: Deserializer<'de>>(deserializer: D) -> Result<CaseResult, D::Error> {
+    let name = String::deserialize(deserializer)?;
+    let mut results = Verdict::ALL.map(Verdict::as_str).into_iter().chain(["not_run", "system_error"]);
+    results.find(|result| *result == name).ok_or_else(|| de::Error::custom(format!("unknown result {name:?}")))
 }
 
 fn judging(row: JudgingRow, site: &SiteLanguages) -> Judging {

@@ -1,5 +1,6 @@
 //! Submissions as every front end selects and shows them.
 
+mod answer;
 pub mod current_status;
 pub mod details;
 pub mod history;
@@ -8,4 +9,5 @@ mod secrets;
 pub mod selection;
 mod summary;
 
-pub use summary::SubmissionSummary;
+pub use answer::{SubmissionAnswer, stored_request};
+pub use summary::{SubmissionList, SubmissionSummary};

@@ -5,7 +5,9 @@ use judge_relay_protocol::{SubmissionId, Verdict};
 use judge_relay_store::delivery::live_status;
 use judge_relay_store::reports::search::{Search, Terms};
 use judge_relay_store::reports::selection::{self, IDS_MAX, Selection};
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::common::command::{Command, FieldValue, Input, Validation, typed};
@@ -161,6 +163,16 @@ pub async fn resolve(session: Session<'_>, text: &str) -> Outcome<SubmissionId> 
             format!("{count} submissions are known as {text}; name one by its whole id (newest first): {ids}")
         }
     }))
+}
+
+/// How many submissions one request can resolve.
+pub const RESOLVED_MAX: usize = 20;
+
+/// The submissions that a request named.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct ResolvedIds {
+    /// Their IDs, in the order of the request.
+    pub ids: Vec<Uuid>,
 }
 
 /// The ids that [`resolve`] finds for all of these.

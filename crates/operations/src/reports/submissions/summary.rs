@@ -108,3 +108,22 @@ impl From<SubmissionRow> for SubmissionSummary {
         }
     }
 }
+
+/// A page of submissions.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct SubmissionList {
+    /// The submissions, newest first. If only a few match, you may get a short or empty page before you've reached the
+    /// end.
+    pub items: Vec<SubmissionSummary>,
+    /// Pass this as `after` to get the next page. Null on the last page.
+    pub next: Option<String>,
+    /// The URL of the next page. Null on the last page.
+    pub next_url: Option<String>,
+    /// Present if the search for `q` reached its limit. The search continues on the next page.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub search_incomplete: bool,
+    /// Present while the index for `search` and `language` is catching up. During this time, some matches may be
+    /// missing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub indexing: bool,
+}

@@ -4,13 +4,13 @@
 
 use std::collections::HashSet;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::super::json::{Value, parse};
 
 /// A flaw in a request that was accepted anyway. The judge will either fail on the request or ignore part of it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = RequestWarning)]
 pub struct Warning {
     /// A JSON path into the submission. If the same flaw occurs more than once, only the first place is reported.

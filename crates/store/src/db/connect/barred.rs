@@ -36,7 +36,7 @@ impl Connector {
             return Ok(());
         }
         let text = "it took writes beside the primary for over a minute, so it is barred as a stale copy; \
-                    `judge-relay data-loss allow-host HOST` lifts that";
+                    someone with access to the database can lift that with `judge-relay data-loss allow-host HOST`";
         Err(ConnectError::new(ConnectCause::NotPrimary, text))
     }
 }

@@ -9,7 +9,7 @@ use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::fair_order::FairTag;
 use judge_relay_protocol::flow::LaneBounds;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 pub use self::change::{LaneChange, WEIGHT_MAX, change, global_cap};
@@ -84,7 +84,7 @@ pub async fn is_paused(pool: &Pool, destination: &str) -> StoreResult<bool> {
 
 row! {
     /// A lane with its backlog and its jobs in flight.
-    #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct LaneReport {
         /// Its name.
         #[schema(example = "default")]

@@ -80,17 +80,22 @@ impl WebhookDelivery {
 }
 
 json_row! {
-    /// What became of a submission's events at one endpoint: the first one that waits, or else the latest one that
-    /// was parked, or else the latest.
-    #[derive(Clone, Debug, Serialize, Deserialize)]
+    /// What happened to a submission's events at one endpoint. It describes the first event that's waiting. If there
+    /// isn't one, it describes the latest parked event, or else the latest event.
+    #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
     pub struct SubmissionWebhook {
         /// The endpoint's name.
         pub endpoint: String,
+        /// Whether the endpoint is disabled.
         pub endpoint_is_disabled: bool,
+        /// The event's type.
         pub event_type: String,
+        /// `pending`, `delivered`, `parked` or `discarded`.
+        #[schema(value_type = String)]
         pub state: OrUnknown<DeliveryState>,
         /// The earliest time of the next request.
         pub due_at: Option<DateTime<Utc>>,
+        /// The most recent request. Only admins can see this.
         pub last_request: Option<WebhookAttempt>,
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::flow::faults::Subject;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
@@ -13,7 +13,7 @@ use crate::delivery::controller::faults;
 use crate::{Pool, StoreResult};
 
 /// Rejudges in a batch that are waiting for something to be repaired. You can find the error in `/v1/status`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct BlockedRejudges {
     /// The language that doesn't work in any sandbox. After a takeover, it's a comma-separated list of all the
     /// languages that the new judger is missing. Null if the rejudges are blocked because the judger can't get their

@@ -1,5 +1,6 @@
 //! The submissions whose verdict or score a batch changed, would change, or found to be unstable.
 
+use chrono::{DateTime, Utc};
 use judge_relay_judging::problem::scoring::Points;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::states::ItemState;
@@ -33,6 +34,10 @@ json_row! {
         /// or canceled in the meantime, so its new verdict isn't applied.
         #[schema(value_type = String, example = "judged")]
         pub state: OrUnknown<ItemState>,
+        /// When the item last changed.
+        pub updated_at: DateTime<Utc>,
+        /// Why the new verdict couldn't be applied.
+        pub message: Option<String>,
         /// In a comparison, the copy that was judged. To see its cases, read it like any other submission.
         pub shadow_id: Option<Uuid>,
         /// The verdict of each run, in order.

@@ -262,7 +262,7 @@ pub struct ItemFailure {
 }
 
 json_row! {
-    /// A batch and its progress.
+    /// A batch and its progress. The aliases let a command read it from the API's response.
     #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
     pub struct BatchRow {
         pub id: Uuid,
@@ -275,6 +275,7 @@ json_row! {
         /// The selection as requested.
         pub selection: serde_json::Value,
         /// Is every request patched?
+        #[serde(alias = "patched")]
         pub is_patched: bool,
         /// The lane of its generations.
         pub lane: String,
@@ -283,12 +284,14 @@ json_row! {
         /// running, paused, cancelled or done; of a shadow batch also compared and applying.
         pub state: OrUnknown<BatchState>,
         /// Does it judge shadows?
+        #[serde(alias = "shadow")]
         pub is_shadow: bool,
         /// How often each shadow is judged.
         pub repeat: i32,
         /// When its selection was complete.
         pub selected_at: Option<DateTime<Utc>>,
         /// How many submissions were selected so far.
+        #[serde(alias = "count")]
         pub item_count: i32,
         /// When it last made progress.
         pub updated_at: DateTime<Utc>,
@@ -322,10 +325,10 @@ json_row! {
         #[serde(default)]
         pub missed: Option<arrivals::Arrivals>,
         /// Its rejudges that wait for a repair. Not in lists.
-        #[serde(skip_deserializing)]
+        #[serde(default)]
         pub blocked: Option<Vec<blocked::BlockedRejudges>>,
         /// The problems whose newer version keeps a comparison from being applied. Not in lists.
-        #[serde(skip_deserializing)]
+        #[serde(default)]
         pub stale: Option<Vec<stale::StaleProblem>>,
     }
 }

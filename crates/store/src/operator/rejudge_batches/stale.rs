@@ -3,7 +3,7 @@
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::states::BatchState;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
@@ -14,7 +14,7 @@ use crate::{Pool, StoreResult};
 
 row! {
     /// A problem that has changed since a comparison judged its submissions.
-    #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct StaleProblem {
         /// The problem.
         pub problem_id: String,

@@ -14,6 +14,6 @@ pub async fn overlooked(connection: &mut AsyncPgConnection) -> StoreResult<Optio
         "judge-relay is installed in the schema {schema}, but the role {role} would build a second, empty installation in another \
          schema; nothing was changed. To use the existing one, put its owner into DATABASE_URL, or run: \
          GRANT USAGE, CREATE ON SCHEMA {schema} TO {role}; ALTER ROLE {role} IN DATABASE {database} SET search_path = {schema}; \
-         To build a second one on purpose, run `judge-relay migrate --second-installation`"
+         Someone with access to the database can build a second one on purpose with `judge-relay migrate --second-installation`"
     )))
 }

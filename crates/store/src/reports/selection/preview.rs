@@ -3,7 +3,7 @@
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::State;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
@@ -22,7 +22,7 @@ const EXAMPLES: i64 = 5;
 
 row! {
     /// A number of submissions.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct Count {
         /// The number of submissions.
         pub count: i64,
@@ -33,7 +33,7 @@ row! {
 
 row! {
     /// Submissions with the same state and current verdict.
-    #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     #[schema(as = PreviewGroup)]
     pub struct Group {
         /// The state.

@@ -12,7 +12,7 @@ use judge_relay_protocol::submission::{AttemptState, State};
 use judge_relay_store::delivery::live_status::CaseProgress;
 use judge_relay_store::events::webhooks::deliveries::SubmissionWebhook;
 use judge_relay_store::reports::journey::{AttemptRow, IntentRow, Journey};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 pub use self::texts::StageText;
@@ -27,7 +27,7 @@ const LEASE_HOURS_MAX: i64 = 1;
 const DUE_DAYS_MAX: i64 = 1;
 
 /// The current status of a submission.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = Whereabouts)]
 pub struct CurrentStatus {
     /// The processing stage. The value is stable, so your code can rely on it.
@@ -46,7 +46,7 @@ impl CurrentStatus {
     /// Where nothing else is left to happen, a webhook that is not delivered becomes the next step.
     pub fn add_webhooks(&mut self, webhooks: &[SubmissionWebhook]) {
         let is_last_step =
-            [T::NextJudged, T::NextCancelled, T::NextNoRequest].map(Into::into).contains(&self.next.text);
+            [T::NextJudged, T::NextCancelled, T::NextNoRequest].map(T::english).contains(&&*self.next.to_string());
         let open = webhooks.iter().find(|webhook| webhook.state.known().is_some_and(DeliveryState::is_open));
         let Some(webhook) = open.filter(|_| is_last_step) else { return };
         let next = match webhook.state.known() {
@@ -59,7 +59,7 @@ impl CurrentStatus {
 }
 
 /// The processing stages of a submission.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Stage {
     /// Its intent waits in the outbox.

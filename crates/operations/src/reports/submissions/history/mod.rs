@@ -7,7 +7,7 @@ mod texts;
 use chrono::{DateTime, Utc};
 use judge_relay_protocol::JudgeId;
 use judge_relay_store::reports::journey::{AttemptRow, DeadLetterRow, IntentRow, Journey, ResultRow};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
@@ -17,7 +17,7 @@ use super::current_status::{cause, host};
 use crate::common::phrase::{Argument as A, Phrase};
 
 /// One event in a submission's history.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TimelineEvent {
     /// When it happened, according to the database's clock.
     pub at: DateTime<Utc>,
@@ -29,7 +29,7 @@ pub struct TimelineEvent {
 }
 
 /// The kinds of events in a submission's history.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Happened {
     /// It was committed with its first intent.

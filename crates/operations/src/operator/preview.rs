@@ -1,16 +1,18 @@
 //! What a dry run of a command on a selection returns.
 
-use judge_relay_operations::InvalidField;
-use judge_relay_operations::operator::rejudge::below_patch;
-use judge_relay_operations::operator::rejudge_batches::BatchPreview;
-use judge_relay_operations::reports::submissions::SubmissionSummary;
-use judge_relay_operations::reports::submissions::selection::as_body;
+use judge_relay_store::operator::rejudge_batches::patch_check::PatchCheck;
+use judge_relay_store::reports::selection::queued::Queued;
 use judge_relay_store::reports::selection::{Group, Preview, Selection};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::rejudge::below_patch;
+use crate::InvalidField;
+use crate::reports::submissions::SubmissionSummary;
+use crate::reports::submissions::selection::as_body;
+
 /// What a command would do.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct PreviewAnswer {
     /// Always true, because nothing was changed.
     pub dry_run: bool,
@@ -41,7 +43,7 @@ pub struct PreviewAnswer {
 }
 
 /// The result of trying a patch on the 200 newest matches. If the patch doesn't fit any of them, you get a 422 instead.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct PatchAnswer {
     /// The number of requests that the patch was tried on.
     pub checked: usize,
@@ -53,7 +55,7 @@ pub struct PatchAnswer {
 
 /// Unfinished submissions that match every condition except the verdict. Unless you include them, they'll be judged
 /// with the old tests.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct QueuedAnswer {
     /// The number of submissions.
     pub count: i64,
@@ -66,14 +68,8 @@ pub struct QueuedAnswer {
     pub examples: Vec<SubmissionSummary>,
 }
 
-impl From<Preview> for PreviewAnswer {
-    fn from(found: Preview) -> PreviewAnswer {
-        BatchPreview { found, queued: None, patch: None }.into()
-    }
-}
-
-impl From<BatchPreview> for PreviewAnswer {
-    fn from(BatchPreview { found, queued, patch }: BatchPreview) -> PreviewAnswer {
+impl PreviewAnswer {
+    pub(super) fn of(found: Preview, queued: Option<Queued>, patch: Option<PatchCheck>) -> PreviewAnswer {
         PreviewAnswer {
             dry_run: true,
             count: found.total.count,
