@@ -158,6 +158,57 @@ test("an own fetch sends every request, and its errors are repeated", async ({ m
   assert.deepEqual(paths, ["/v1/submissions", "/v1/submissions", `/v1/submissions/${id}`]);
 });
 
+/** A client whose requests get these answers in turn. */
+function answering(answers: (Response | Error | object)[], onRequest = () => {}) {
+  const fetch: Fetch = async () => {
+    onRequest();
+    const answer = answers.shift();
+    if (answer instanceof Error) throw answer;
+    return answer instanceof Response ? answer.clone() : Response.json(answer);
+  };
+  return new Relay("http://127.0.0.1", "token", { fetch, onRetry: () => {} });
+}
+
+test("nothing is done twice", async () => {
+  const failure = (code: string) => new TypeError("fetch failed", { cause: { code } });
+  const done = { finished: true };
+  const calls = [
+    (own: Relay) => own.verifyProblem("a"),
+    (own: Relay) => own.applyRejudge("1"),
+    (own: Relay) => own.cancelRejudge("1"),
+    (own: Relay) => own.createWebhook("site", "https://site.test"),
+  ];
+  for (const call of calls) {
+    await assert.rejects(call(answering([failure("ECONNRESET"), done])), TypeError);
+    await assert.rejects(call(answering([new Response("", { status: 503 }), done])), { status: 503 });
+    assert.deepEqual(await call(answering([failure("ECONNREFUSED"), done])), done);
+  }
+});
+
+test("an upload is resent until its own timeout", async ({ mock }) => {
+  let now = 0;
+  mock.method(performance, "now", () => now);
+  const unfinished = Response.json({ type: "urn:judge-relay:trial-unfinished" }, { status: 503 });
+  const [reset, stored] = [new Error("reset"), { version: 1 }];
+  const upload = (answers: object[], timeout_seconds?: number) =>
+    answering(answers, () => {
+      now += 150_000;
+    }).uploadProblem("a", [["1", "1"]], { timeout_seconds });
+  const late = [unfinished, unfinished, unfinished, unfinished, stored];
+  assert.deepEqual(await upload([reset, unfinished, reset, stored]), stored);
+  await assert.rejects(upload([unfinished, reset, reset, stored]), TypeError);
+  await assert.rejects(upload([...late]), { status: 503 });
+  assert.deepEqual(await upload([...late], 700), stored);
+});
+
+test("an erasure reports all its requests", async () => {
+  const own = answering([
+    { finished: false, found: true, deleted: 2 },
+    { finished: true, found: false, deleted: 1 },
+  ]);
+  assert.deepEqual(await own.eraseUser("ann"), { finished: true, found: true, deleted: 3 });
+});
+
 test("a try ends after the timeout and the wait", { timeout: 50_000 }, async () => {
   const silent: Fetch = (_, { signal }) =>
     new Promise((_, reject) => {

@@ -74,8 +74,65 @@ test("a rejudge starts once per key", { timeout: 120_000 }, async ({ signal }) =
   const version = await relay.uploadProblem(problem_id, [["14", "42"]]);
   const outdated = { problem_id, outdated: true };
   const batch = await relay.rejudgeBatch(version.id, outdated);
-  while ((await relay.submission(id, { wait: 1 })).verdict !== "accepted") signal.throwIfAborted();
+  assert.equal((await relay.waitForRejudge(batch.id, { signal })).state, "done");
+  assert.equal((await relay.submission(id)).verdict, "accepted");
   assert.equal((await relay.rejudgeBatch(version.id, outdated)).id, batch.id);
+});
+
+test("a comparison is previewed, reviewed and applied", { timeout: 120_000 }, async ({ signal }) => {
+  const problem_id = "typescript-compared";
+  await relay.uploadProblem(problem_id, [["14", "41"]]);
+  const submit = (user_id: string) => relay.submit(`${problem_id}-${user_id}`, { ...program, problem_id, user_id });
+  const ids = [(await submit("ann")).id, (await submit("bob")).id];
+  await relay.waitForVerdicts(ids, { signal });
+  await relay.uploadProblem(problem_id, [["14", "42"]]);
+  const outdated = { problem_id, outdated: true };
+  const preview = await relay.previewRejudge(outdated);
+  assert.deepEqual([preview.count, preview.examples[0].problem_id], [2, problem_id]);
+  const discarded = await relay.compareRejudge("typescript-discarded", outdated);
+  assert.equal((await relay.cancelRejudge(discarded.id)).state, "cancelled");
+
+  const { id } = await relay.compareRejudge(problem_id, outdated);
+  assert.equal((await relay.waitForRejudge(id, { signal })).state, "compared");
+  const changes = (await relay.rejudgeDifferences(id)).map(({ before, after }) => `${before} ${after}`);
+  assert.deepEqual(changes, ["wrong_answer accepted", "wrong_answer accepted"]);
+  await assert.rejects(relay.applyRejudge(id, { only: undefined }), /only must not be undefined/);
+  await relay.applyRejudge(id, { except: [ids[0]] });
+  assert.equal((await relay.waitForRejudge(id, { signal })).state, "done");
+  const verdicts = (await relay.waitForVerdicts(ids)).map(({ verdict }) => verdict);
+  assert.deepEqual(verdicts, ["wrong_answer", "accepted"]);
+});
+
+test("a problem is verified", async () => {
+  for (const answer of ["42", "41"]) {
+    const files = { "1.in": "14", "1.out": answer, "submissions/accepted/triple.py": program.source };
+    await relay.uploadProblem("typescript-verified", files);
+    const { passed, solutions } = await relay.verifyProblem("typescript-verified", { timeout_seconds: 120 });
+    assert.deepEqual([passed, solutions.length], [answer === "42", 1]);
+  }
+});
+
+test("a user is erased", async () => {
+  const name = "typescript-erased";
+  await relay.uploadProblem(name, [["14", "42"]]);
+  const { id } = await relay.submit(name, { ...program, problem_id: name, user_id: name });
+  await relay.waitForVerdict(id);
+  await assert.rejects(relay.eraseUser(name, { course_id: undefined }), /course_id/);
+  assert.equal((await relay.eraseUser(name, { dry_run: true })).submissions, 1);
+  assert.partialDeepStrictEqual(await relay.eraseUser(name), { found: true, finished: true });
+  await assert.rejects(relay.submission(id), { status: 404 });
+});
+
+test("a webhook is created", async () => {
+  const url = `${process.env.RELAY}/healthz`;
+  const { secret, event_types } = await relay.createWebhook("typescript", url, { event_types: ["Unused"] });
+  assert.deepEqual([secret?.slice(0, 6), event_types], ["whsec_", ["Unused"]]);
+  await assert.rejects(relay.createWebhook("typescript", url), { status: 409 });
+});
+
+test("a token is created in the caller's tenant", async () => {
+  const { data } = await relay.api.POST("/v1/admin/tokens", { body: { name: "typescript", role: "viewer" } });
+  assert.equal(data?.tenant, "default");
 });
 
 test("a run is cancelled", async () => {

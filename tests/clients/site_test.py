@@ -2,7 +2,6 @@
 
 import os
 import tempfile
-import time
 import unittest
 from pathlib import Path
 
@@ -69,10 +68,53 @@ class Site(unittest.TestCase):
         version = RELAY.upload_problem(problem, [("14", "42")])
         outdated = {"problem_id": problem, "outdated": True}
         batch = RELAY.rejudge_batch(version["id"], outdated)
-        deadline = time.monotonic() + 120
-        while RELAY.submission(made, wait=1)["verdict"] != "accepted":
-            self.assertLess(time.monotonic(), deadline)
+        self.assertEqual(RELAY.wait_for_rejudge(batch["id"], timeout=120)["state"], "done")
+        self.assertEqual(RELAY.submission(made)["verdict"], "accepted")
         self.assertEqual(RELAY.rejudge_batch(version["id"], outdated)["id"], batch["id"])
+
+    def test_comparison(self) -> None:
+        problem = "python-compared"
+        RELAY.upload_problem(problem, [("14", "41")])
+        body = PROGRAM | {"problem_id": problem}
+        made = [RELAY.submit(f"{problem}-{user}", body | {"user_id": user})["id"] for user in ["ann", "bob"]]
+        RELAY.wait_for_verdicts(made)
+        RELAY.upload_problem(problem, [("14", "42")])
+        outdated = {"problem_id": problem, "outdated": True}
+        self.assertEqual(RELAY.preview_rejudge(outdated)["count"], 2)
+        discarded = RELAY.compare_rejudge("python-discarded", outdated)["id"]
+        self.assertEqual(RELAY.cancel_rejudge(discarded)["state"], "cancelled")
+
+        batch = RELAY.compare_rejudge(problem, outdated)["id"]
+        self.assertEqual(RELAY.wait_for_rejudge(batch, timeout=120)["state"], "compared")
+        changes = [(one["before"], one["after"]) for one in RELAY.rejudge_differences(batch)]
+        self.assertEqual(changes, [("wrong_answer", "accepted")] * 2)
+        RELAY.apply_rejudge(batch, except_=made[:1])
+        self.assertEqual(RELAY.wait_for_rejudge(batch, timeout=120)["state"], "done")
+        self.assertEqual([RELAY.submission(one)["verdict"] for one in made], ["wrong_answer", "accepted"])
+
+    def test_verification(self) -> None:
+        for answer, passes in ("42", True), ("41", False):
+            files = {"1.in": "14", "1.out": answer, "submissions/accepted/triple.py": PROGRAM["source"]}
+            RELAY.upload_problem("python-verified", files)
+            verification = RELAY.verify_problem("python-verified", timeout_seconds=120)
+            self.assertEqual((verification["passed"], len(verification["solutions"])), (passes, 1))
+
+    def test_erasure(self) -> None:
+        name = "python-erased"
+        RELAY.upload_problem(name, [("14", "42")])
+        made = RELAY.submit(name, PROGRAM | {"problem_id": name, "user_id": name})["id"]
+        RELAY.wait_for_verdict(made)
+        self.assertEqual(RELAY.erase_user(name, dry_run=True)["submissions"], 1)
+        self.assertFalse(RELAY.erase_user(name, course_id=7)["found"])
+        erasure = RELAY.erase_user(name)
+        self.assertTrue(erasure["found"] and erasure["finished"])
+        self.assertRaisesRegex(RelayError, "404", RELAY.submission, made)
+
+    def test_webhook(self) -> None:
+        url = os.environ["RELAY"] + "/healthz"
+        endpoint = RELAY.create_webhook("python", url, event_types=["Unused"])
+        self.assertEqual((endpoint["secret"][:6], endpoint["event_types"]), ("whsec_", ["Unused"]))
+        self.assertRaisesRegex(RelayError, "409", RELAY.create_webhook, "python", url)
 
     def test_open_problem(self) -> None:
         RELAY.upload_problem("python/open", [(str(n), str(3 * n)) for n in range(11)], open=True)

@@ -37,6 +37,7 @@ CALLS: dict[str, tuple[dict[str, Any], list[Any]]] = {
     "problem": ({"problem_id": "a/b", "after": 10}, [{"cases": []}]),
     "languages": ({}, [{"items": [{"name": "c"}]}]),
     "upload_problem": ({"problem_id": "a", "files": __file__, "open": True}, [{"version": 1}]),
+    "verify_problem": ({"problem_id": "a", "pypy": True}, [{"id": "1", "finished": False}, {"finished": True}]),
     "submission": ({"submission_id": "1", "wait": 2, "version": "v"}, [{"id": "1"}]),
     "wait_for_verdict": (
         {"submission_id": "1", "timeout": 999},
@@ -51,11 +52,22 @@ CALLS: dict[str, tuple[dict[str, Any], list[Any]]] = {
     "cancel": ({"submission_id": "1"}, [{"id": "1"}]),
     "rejudge": ({"key": "k", "submission_id": "1", "reason": "appeal", "priority": "high"}, [{"generation": 2}]),
     "rejudge_batch": ({"key": "k", "selection": {"outdated": True}, "reason": "r", "priority": "low"}, [{"id": "1"}]),
+    "preview_rejudge": ({"selection": {"outdated": True}}, [{"count": 1}]),
+    "compare_rejudge": ({"key": "k", "selection": {"outdated": True}, "repeat": 2}, [{"id": "1"}]),
+    "wait_for_rejudge": ({"batch_id": "1", "timeout": 999}, [{"state": "paused"}]),
+    "rejudge_differences": ({"batch_id": "1"}, [{"items": [{"after": "a"}], "next": "2"}, {"items": []}]),
+    "apply_rejudge": ({"batch_id": "1", "except_": ["2"]}, [{"state": "applying"}]),
+    "cancel_rejudge": ({"batch_id": "1"}, [{"state": "cancelled"}]),
     "exclude": ({"submission_id": "1", "reason": "copied"}, [{"excluded": True}]),
     "include": ({"submission_id": "1"}, [{"excluded": False}]),
     "disqualify": ({"user_id": "ann", "contest_id": "c", "reason": "jury", "dry_run": True}, [{"submissions": 1}]),
     "reinstate": ({"user_id": "ann", "course_id": "c"}, [{"submissions": 1}]),
     "disqualifications": ({}, [{"items": [{"id": "2"}], "next": "2"}, {"items": [{"id": "1"}]}]),
+    "erase_user": (
+        {"user_id": "ann", "course_id": "c"},
+        [{"finished": False, "found": True, "deleted": 2}, {"finished": True, "found": False, "deleted": 1}],
+    ),
+    "create_webhook": ({"name": "site", "url": "https://site.test", "details": True}, [{"secret": "s"}]),
     "results": ({"user_id": "ann"}, [{"items": [], "next": "n"}, {"items": [{"solved": 1}]}]),
     "full_live_url": ({"submission_id": "1"}, [{"url": "/live"}]),
     "update_for": ({"event": PARKED, "marker": None}, [{"id": "1", "state": "parked", "updated_at": NOON}]),
@@ -153,6 +165,8 @@ class Both(unittest.IsolatedAsyncioTestCase):
             ("submissions", {"problem_id": "p", "user_id": None}, "user_id"),
             ("submissions", {"external_id": ["1", None]}, "external_id"),
             ("results", {"user_id": None}, "user_id"),
+            ("erase_user", {"user_id": "ann", "course_id": None}, "course_id"),
+            ("apply_rejudge", {"batch_id": "1", "only": None}, "only"),
             ("rejudge_batch", {"key": "k", "selection": {"lane": "a", "scope": {"contest": None}}}, "scope.contest"),
         ]
         for relay in self.relays:
@@ -228,6 +242,46 @@ class Both(unittest.IsolatedAsyncioTestCase):
             with self.assertLogs("judge_relay"):
                 self.assertEqual(await first_result(relay, "submit", key="k", submission=PROGRAM), {"id": "1"})
             self.assertEqual([call.args[0].headers["idempotency-key"] for call in handler.call_args_list], ["k"] * 3)
+
+    async def test_nothing_is_done_twice(self) -> None:
+        relay = self.relays[0]
+        self.enterContext(patch("judge_relay._relay.time"))
+        for method in "verify_problem", "apply_rejudge", "cancel_rejudge", "create_webhook":
+            arguments, answers = CALLS[method]
+            for uncertain in httpx.ReadError("reset"), httpx.ReadTimeout("silent"), httpx.Response(503):
+                answer_with(relay, [uncertain, *answers])
+                with self.assertRaises((RelayError, httpx.TransportError)):
+                    await first_result(relay, method, **arguments)
+            answer_with(relay, [httpx.ConnectError("refused"), httpx.Response(429), *answers])
+            with self.assertLogs("judge_relay"):
+                self.assertEqual(await first_result(relay, method, **arguments), answers[-1])
+
+    def test_an_upload_is_resent_until_its_own_timeout(self) -> None:
+        unfinished = httpx.Response(503, json={"type": "urn:judge-relay:trial-unfinished"})
+        reset, stored = httpx.ReadError("reset"), {"version": 1}
+        relay = self.relays[0]
+        self.enterContext(patch("judge_relay._relay.time"))
+        self.enterContext(self.assertLogs("judge_relay"))
+
+        def upload(*answers: object, **options: int) -> object:
+            """Each try takes 100 seconds."""
+            handler = answer_with(relay, list(answers))
+            with patch("judge_relay._transport.time", Mock(monotonic=lambda: 100 * handler.call_count)):
+                return relay.upload_problem("a", __file__, **options)
+
+        self.assertEqual(upload(reset, unfinished, unfinished, reset, unfinished, stored), stored)
+        self.assertRaises(httpx.ReadError, upload, unfinished, reset, reset, stored)
+        self.assertRaises(RelayError, upload, *[unfinished] * 6, stored)
+        self.assertEqual(upload(*[unfinished] * 6, stored, timeout_seconds=700), stored)
+
+    def test_an_erasure_reports_all_its_requests(self) -> None:
+        arguments, answers = CALLS["erase_user"]
+        answer_with(self.relays[0], answers)
+        self.assertEqual(self.relays[0].erase_user(**arguments), {"finished": True, "found": True, "deleted": 3})
+
+    def test_the_wait_for_a_rejudge_times_out(self) -> None:
+        answer_with(self.relays[0], [{"state": "applying"}])
+        self.assertRaises(TimeoutError, self.relays[0].wait_for_rejudge, "1", timeout=0)
 
     async def test_a_slow_lookup_extends_the_next_try(self) -> None:
         relay = AsyncRelay("http://127.0.0.1", "token")

@@ -55,7 +55,7 @@ class Schemas(unittest.TestCase):
         short = {"problem_id": "schemas", "user_id": "u", "language": "cpp", "source": "// verdict: accepted"}
         self.call("post", "/v1/submissions", short)
         self.call("post", "/v1/submissions:batch", {"items": [short | {"idempotency_key": "schemas-short"}]})
-        self.call("post", "/v1/admin/tokens", {"name": "schemas", "role": "viewer", "tenant": "default"})
+        self.call("post", "/v1/admin/tokens", {"name": "schemas", "role": "viewer"})
         hook = {"name": "schemas", "url": os.environ["RELAY"] + "/healthz", "event_types": ["Unused"]}
         self.call("post", "/v1/admin/webhooks", hook)
         self.call("post", "/v1/admin/webhooks/{name}:repeat", {"selection": {"state": "parked"}}, name="schemas")

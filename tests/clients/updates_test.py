@@ -25,7 +25,7 @@ SEED = int(os.environ.get("TEST_SEED", "1"))
 TRIALS = 60
 RELAY = Relay(os.environ["RELAY"], os.environ["TOKEN"])
 OFFLINE = Relay("http://127.0.0.1", "token")
-FIELDS = ["state", "verdict", "score", "max_score", "groups"]
+FIELDS = ["state", "verdict", "score", "max_score", "groups", "time_max_ms", "time_total_ms", "memory_max_bytes"]
 
 Json = dict[str, Any]
 # An event, and the submissions that the service has when it arrives, newest first. None stands for a gateway's 404.
@@ -107,6 +107,7 @@ class RealHistories(Trials):
         self.assertGreater({state["state"] for state in states}, {"judged", "parked", "cancelled"})
         self.assertEqual({event["data"].get("change") for event in events}, {None, "excluded", "included"})
         self.assertGreater(len({json.dumps(state["groups"]) for state in states if state["score"]}), 2)
+        self.assertGreater(len({state["memory_max_bytes"] for state in states}), 1)
 
     def test_the_row_follows_the_submission(self) -> None:
         histories = self.histories * TRIALS

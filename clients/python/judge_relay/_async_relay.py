@@ -21,12 +21,15 @@ from ._updates import RowUpdate
 from .schema import (
     AcceptedSubmission,
     CancelAnswer,
+    Difference,
     Disqualification,
     DisqualificationAnswer,
+    Erasure,
     Event,
     ExclusionAnswer,
     Language,
     LiveUrl,
+    PreviewAnswer,
     Priority,
     PublicProblem,
     RejudgeAnswer,
@@ -41,6 +44,8 @@ from .schema import (
     SubmissionSummary,
     UploadedProblem,
     VerdictDetails,
+    Verification,
+    WebhookEndpoint,
 )
 
 
@@ -112,6 +117,10 @@ class AsyncRelay:
         archive = await asyncio.to_thread(problem_zip, files)
         return await self._perform(_calls.upload_problem(problem_id, archive, options))
 
+    async def verify_problem(self, problem_id: Id, **options: str | int | bool) -> Verification:
+        """Judges the problem's own solutions, and returns once that has finished. Check `passed`. Needs an operator."""
+        return await self._perform(_calls.verify_problem(problem_id, options))
+
     async def submission(self, submission_id: Id, *, wait: int = 0, version: str | None = None) -> SubmissionAnswer:
         """Reads a submission; with `wait`, as soon as it changes or no longer has `version`."""
         return await self._perform(_calls.submission(submission_id, wait, version))
@@ -157,7 +166,40 @@ class AsyncRelay:
         self, key: Id, selection: SelectionBody, *, reason: str | None = None, priority: Priority | None = None
     ) -> RejudgeBatch:
         """Starts a rejudge of all matching submissions, once per `key`. Needs an operator."""
-        return await self._perform(_calls.rejudge_batch(key, selection, reason, priority))
+        return await self._perform(_calls.rejudge_batch(key, selection, reason=reason, priority=priority))
+
+    async def preview_rejudge(self, selection: SelectionBody) -> PreviewAnswer:
+        """Counts what `rejudge_batch` would rejudge. Needs an operator."""
+        return await self._perform(_calls.preview_rejudge(selection))
+
+    async def compare_rejudge(
+        self,
+        key: Id,
+        selection: SelectionBody,
+        *,
+        reason: str | None = None,
+        priority: Priority | None = None,
+        repeat: int | None = None,
+    ) -> RejudgeBatch:
+        """Like `rejudge_batch`, but the verdicts stay as they are until you call `apply_rejudge`."""
+        call = _calls.rejudge_batch(key, selection, reason=reason, priority=priority, repeat=repeat, shadow=True)
+        return await self._perform(call)
+
+    async def wait_for_rejudge(self, batch_id: Id, *, timeout: float = math.inf) -> RejudgeBatch:
+        """Returns the batch once it's done, compared, paused or cancelled. Raises TimeoutError after `timeout` s."""
+        return await self._perform(_calls.wait_for_rejudge(batch_id, timeout))
+
+    async def rejudge_differences(self, batch_id: Id) -> list[Difference]:
+        """The submissions whose verdict or score the batch has changed or would change."""
+        return await self._perform(_calls.rejudge_differences(batch_id))
+
+    async def apply_rejudge(self, batch_id: Id, **choice: Filter) -> RejudgeBatch:
+        """Starts applying a comparison's verdicts. To choose among them, list submissions in `only` or `except_`."""
+        return await self._perform(_calls.apply_rejudge(batch_id, choice))
+
+    async def cancel_rejudge(self, batch_id: Id) -> RejudgeBatch:
+        """Stops a batch, or discards a comparison."""
+        return await self._perform(_calls.cancel_rejudge(batch_id))
 
     async def exclude(self, submission_id: Id, *, reason: str | None = None) -> ExclusionAnswer:
         """Stops counting a submission. The status is 409 if it's already excluded. Needs an operator."""
@@ -182,6 +224,14 @@ class AsyncRelay:
     async def disqualifications(self) -> list[Disqualification]:
         """The disqualifications, newest first."""
         return await self._perform(_calls.disqualifications())
+
+    async def erase_user(self, user_id: Id, *, dry_run: bool = False, **scope: Id) -> Erasure:
+        """Erases a user for good, everywhere or in one `contest_id` or `course_id`, and waits. Needs an admin."""
+        return await self._perform(_calls.erase_user(user_id, scope, dry_run))
+
+    async def create_webhook(self, name: str, url: str, **settings: list[str] | int | bool) -> WebhookEndpoint:
+        """Creates an endpoint. Store its `secret`, which isn't shown again. Needs an admin."""
+        return await self._perform(_calls.create_webhook(name, url, settings))
 
     async def results(self, **filters: Filter) -> AsyncGenerator[ResultRow, None]:
         """Yields each user's results. Filters: contest_id, course_id, problem_id, user_id, to, trust_submitted_at."""
@@ -252,7 +302,9 @@ class AsyncRelay:
 
     async def _send(self, request: Request) -> Any:
         retries = Retries(request, self.retry_seconds)
+        delay = request.pause_seconds
         while True:
+            await asyncio.sleep(delay)
             prepared = retries.request.build(self.http)
             if self.http.timeout.connect is not None:
                 prepared.extensions["timeout"]["connect"] = self.http.timeout.connect + self._lookup_seconds
@@ -262,7 +314,6 @@ class AsyncRelay:
                 delay = retries.delay_after(failure)
                 if isinstance(failure, httpx.ConnectTimeout):
                     await self._measure_lookup(prepared.url.host)
-            await asyncio.sleep(delay)
 
     async def _measure_lookup(self, host: str) -> None:
         """The asynchronous httpx counts the lookup as connecting, so a slow name server would fail every try."""

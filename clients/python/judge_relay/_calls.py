@@ -17,15 +17,17 @@ from ._transport import Request
 from .schema import (
     AcceptedSubmission,
     CancelAnswer,
+    Difference,
     Disqualification,
     DisqualificationAnswer,
-    DisqualificationList,
+    Erasure,
     Event,
     EventPage,
     ExclusionAnswer,
     Language,
     LanguageList,
     LiveUrl,
+    PreviewAnswer,
     Priority,
     PublicProblem,
     RejudgeAnswer,
@@ -42,6 +44,8 @@ from .schema import (
     SubmissionSummary,
     UploadedProblem,
     VerdictDetails,
+    Verification,
+    WebhookEndpoint,
 )
 
 Result = TypeVar("Result")
@@ -51,6 +55,8 @@ UNFINISHED = {SubmissionState.PENDING, SubmissionState.JUDGING}
 # Gateways that are built on Envoy cut a request after 15 s by default.
 _WAIT_SECONDS = 10
 _UPLOAD_SECONDS = 600
+# For routes that can't wait for a change.
+_POLL_SECONDS = 0.5
 
 
 def submit(key: Id, body: SourceSubmissionBody | SubmissionBody) -> Call[AcceptedSubmission]:
@@ -85,9 +91,18 @@ def languages() -> Call[list[Language]]:
     return page["items"]
 
 
-def upload_problem(problem_id: Id, archive: bytes, options: Mapping[str, object]) -> Call[UploadedProblem]:
+def upload_problem(problem_id: Id, archive: bytes, options: Mapping[str, Any]) -> Call[UploadedProblem]:
     path = f"/v1/admin/problems/{_segment(problem_id)}"
-    return _single(Request("PUT", path, options, content=archive, extra_seconds=_UPLOAD_SECONDS))
+    seconds = max(_UPLOAD_SECONDS, int(options.get("timeout_seconds") or 0))
+    return _single(Request("PUT", path, options, content=archive, extra_seconds=seconds))
+
+
+def verify_problem(problem_id: Id, options: Mapping[str, object]) -> Call[Verification]:
+    path = f"/v1/admin/problems/{_segment(problem_id)}/verifications"
+    current: Verification = yield Request("POST", path, json=options, is_repeatable=False)
+    while not current["finished"]:
+        current = yield Request("GET", f"/v1/admin/verifications/{current['id']}", pause_seconds=_POLL_SECONDS)
+    return current
 
 
 def submission(submission_id: Id, wait: int, version: str | None) -> Call[SubmissionAnswer]:
@@ -123,12 +138,39 @@ def rejudge(key: Id, submission_id: Id, reason: str | None, priority: Priority |
     return _single(Request("POST", path, json=body, headers=_keyed(key)))
 
 
-def rejudge_batch(
-    key: Id, selection: SelectionBody, reason: str | None, priority: Priority | None
-) -> Call[RejudgeBatch]:
+def preview_rejudge(selection: SelectionBody) -> Call[PreviewAnswer]:
     require_values(selection)
-    body = {"selection": selection, "reason": reason, "priority": priority}
+    return _single(Request("POST", "/v1/admin/rejudge-batches", json={"selection": selection, "dry_run": True}))
+
+
+def rejudge_batch(key: Id, selection: SelectionBody, **options: object) -> Call[RejudgeBatch]:
+    require_values(selection)
+    body = {"selection": selection, **options}
     return _single(Request("POST", "/v1/admin/rejudge-batches", json=body, headers=_keyed(key)))
+
+
+def wait_for_rejudge(batch_id: Id, timeout: float) -> Call[RejudgeBatch]:
+    deadline = time.monotonic() + timeout
+    batch: RejudgeBatch = yield Request("GET", _batch_path(batch_id))
+    while batch["state"] in {"running", "applying"}:
+        if time.monotonic() >= deadline:
+            raise TimeoutError(f"rejudge batch {batch_id} is still {batch['state']} after {timeout} s")
+        batch = yield Request("GET", _batch_path(batch_id), pause_seconds=_POLL_SECONDS)
+    return batch
+
+
+def rejudge_differences(batch_id: Id) -> Call[list[Difference]]:
+    return _all_items(f"{_batch_path(batch_id)}/differences")
+
+
+def apply_rejudge(batch_id: Id, choice: Mapping[str, Filter]) -> Call[RejudgeBatch]:
+    require_values(choice)
+    body = {name.removesuffix("_"): value for name, value in choice.items()}
+    return _single(Request("POST", f"{_batch_path(batch_id)}:apply", json=body, is_repeatable=False))
+
+
+def cancel_rejudge(batch_id: Id) -> Call[RejudgeBatch]:
+    return _single(Request("POST", f"{_batch_path(batch_id)}:cancel", is_repeatable=False))
 
 
 def exclude(submission_id: Id, reason: str | None) -> Call[ExclusionAnswer]:
@@ -143,19 +185,27 @@ def include(submission_id: Id) -> Call[ExclusionAnswer]:
 def change_disqualification(
     verb: str, user_id: Id, scope: Mapping[str, Id], reason: str | None, dry_run: bool
 ) -> Call[DisqualificationAnswer]:
-    require_values(scope)
-    ids = {name: id_text(name, value) for name, value in {"user_id": user_id, **scope}.items()}
-    return _single(Request("POST", f"/v1/admin/users:{verb}", json={**ids, "reason": reason, "dry_run": dry_run}))
+    body = {**_user_in(scope, user_id), "reason": reason, "dry_run": dry_run}
+    return _single(Request("POST", f"/v1/admin/users:{verb}", json=body))
 
 
 def disqualifications() -> Call[list[Disqualification]]:
-    items: list[Disqualification] = []
-    after = None
-    while True:
-        page: DisqualificationList = yield Request("GET", "/v1/admin/disqualifications", {"after": after})
-        items += page["items"]
-        if (after := page.get("next")) is None:
-            return items
+    return _all_items("/v1/admin/disqualifications")
+
+
+def erase_user(user_id: Id, scope: Mapping[str, Id], dry_run: bool) -> Call[Erasure]:
+    body = {**_user_in(scope, user_id), "dry_run": dry_run, "confirm": not dry_run}
+    request = Request("POST", "/v1/admin/users:erase", json=body, extra_seconds=_WAIT_SECONDS)
+    erasure: Erasure = yield request
+    while not (dry_run or erasure["finished"]):
+        later: Erasure = yield request
+        erasure = {**later, "found": erasure["found"], "deleted": erasure["deleted"] + later["deleted"]}
+    return erasure
+
+
+def create_webhook(name: str, url: str, settings: Mapping[str, object]) -> Call[WebhookEndpoint]:
+    body = {"name": name, "url": url, **settings}
+    return _single(Request("POST", "/v1/admin/webhooks", json=body, is_repeatable=False))
 
 
 def results_page(filters: Mapping[str, Filter]) -> Call[ResultTable]:
@@ -189,6 +239,25 @@ def events_page(after: str | None, *, reader: str | None, details: bool, judging
 def _single(request: Request) -> Call[Any]:
     """A call whose result is the answer to one request."""
     return (yield request)
+
+
+def _all_items(path: str) -> Call[list[Any]]:
+    items = []
+    after = None
+    while True:
+        page = yield Request("GET", path, {"limit": 200, "after": after})
+        items += page["items"]
+        if (after := page.get("next")) is None:
+            return items
+
+
+def _user_in(scope: Mapping[str, Id], user_id: Id) -> dict[str, str]:
+    require_values(scope)
+    return {name: id_text(name, value) for name, value in {"user_id": user_id, **scope}.items()}
+
+
+def _batch_path(batch_id: Id) -> str:
+    return f"/v1/admin/rejudge-batches/{_segment(batch_id)}"
 
 
 def _keyed(key: Id) -> dict[str, str]:

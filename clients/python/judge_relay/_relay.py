@@ -18,12 +18,15 @@ from ._updates import RowUpdate
 from .schema import (
     AcceptedSubmission,
     CancelAnswer,
+    Difference,
     Disqualification,
     DisqualificationAnswer,
+    Erasure,
     Event,
     ExclusionAnswer,
     Language,
     LiveUrl,
+    PreviewAnswer,
     Priority,
     PublicProblem,
     RejudgeAnswer,
@@ -38,6 +41,8 @@ from .schema import (
     SubmissionSummary,
     UploadedProblem,
     VerdictDetails,
+    Verification,
+    WebhookEndpoint,
 )
 
 
@@ -103,6 +108,10 @@ class Relay:
         archive = problem_zip(files)
         return self._perform(_calls.upload_problem(problem_id, archive, options))
 
+    def verify_problem(self, problem_id: Id, **options: str | int | bool) -> Verification:
+        """Judges the problem's own solutions, and returns once that has finished. Check `passed`. Needs an operator."""
+        return self._perform(_calls.verify_problem(problem_id, options))
+
     def submission(self, submission_id: Id, *, wait: int = 0, version: str | None = None) -> SubmissionAnswer:
         """Reads a submission; with `wait`, as soon as it changes or no longer has `version`."""
         return self._perform(_calls.submission(submission_id, wait, version))
@@ -147,7 +156,40 @@ class Relay:
         self, key: Id, selection: SelectionBody, *, reason: str | None = None, priority: Priority | None = None
     ) -> RejudgeBatch:
         """Starts a rejudge of all matching submissions, once per `key`. Needs an operator."""
-        return self._perform(_calls.rejudge_batch(key, selection, reason, priority))
+        return self._perform(_calls.rejudge_batch(key, selection, reason=reason, priority=priority))
+
+    def preview_rejudge(self, selection: SelectionBody) -> PreviewAnswer:
+        """Counts what `rejudge_batch` would rejudge. Needs an operator."""
+        return self._perform(_calls.preview_rejudge(selection))
+
+    def compare_rejudge(
+        self,
+        key: Id,
+        selection: SelectionBody,
+        *,
+        reason: str | None = None,
+        priority: Priority | None = None,
+        repeat: int | None = None,
+    ) -> RejudgeBatch:
+        """Like `rejudge_batch`, but the verdicts stay as they are until you call `apply_rejudge`."""
+        call = _calls.rejudge_batch(key, selection, reason=reason, priority=priority, repeat=repeat, shadow=True)
+        return self._perform(call)
+
+    def wait_for_rejudge(self, batch_id: Id, *, timeout: float = math.inf) -> RejudgeBatch:
+        """Returns the batch once it's done, compared, paused or cancelled. Raises TimeoutError after `timeout` s."""
+        return self._perform(_calls.wait_for_rejudge(batch_id, timeout))
+
+    def rejudge_differences(self, batch_id: Id) -> list[Difference]:
+        """The submissions whose verdict or score the batch has changed or would change."""
+        return self._perform(_calls.rejudge_differences(batch_id))
+
+    def apply_rejudge(self, batch_id: Id, **choice: Filter) -> RejudgeBatch:
+        """Starts applying a comparison's verdicts. To choose among them, list submissions in `only` or `except_`."""
+        return self._perform(_calls.apply_rejudge(batch_id, choice))
+
+    def cancel_rejudge(self, batch_id: Id) -> RejudgeBatch:
+        """Stops a batch, or discards a comparison."""
+        return self._perform(_calls.cancel_rejudge(batch_id))
 
     def exclude(self, submission_id: Id, *, reason: str | None = None) -> ExclusionAnswer:
         """Stops counting a submission. The status is 409 if it's already excluded. Needs an operator."""
@@ -172,6 +214,14 @@ class Relay:
     def disqualifications(self) -> list[Disqualification]:
         """The disqualifications, newest first."""
         return self._perform(_calls.disqualifications())
+
+    def erase_user(self, user_id: Id, *, dry_run: bool = False, **scope: Id) -> Erasure:
+        """Erases a user for good, everywhere or in one `contest_id` or `course_id`, and waits. Needs an admin."""
+        return self._perform(_calls.erase_user(user_id, scope, dry_run))
+
+    def create_webhook(self, name: str, url: str, **settings: list[str] | int | bool) -> WebhookEndpoint:
+        """Creates an endpoint. Store its `secret`, which isn't shown again. Needs an admin."""
+        return self._perform(_calls.create_webhook(name, url, settings))
 
     def results(self, **filters: Filter) -> Iterator[ResultRow]:
         """Yields each user's results. Filters: contest_id, course_id, problem_id, user_id, to, trust_submitted_at."""
@@ -238,10 +288,11 @@ class Relay:
 
     def _send(self, request: Request) -> Any:
         retries = Retries(request, self.retry_seconds)
+        delay = request.pause_seconds
         while True:
+            time.sleep(delay)
             prepared = retries.request.build(self.http)
             try:
                 return answer_in(self.http.send(prepared))
             except (httpx.TransportError, RelayError) as failure:
                 delay = retries.delay_after(failure)
-            time.sleep(delay)

@@ -22,6 +22,8 @@ CONNECT_SECONDS = 2
 
 _TEMPORARY_STATUSES = {408, 429, 500, 502, 503, 504}
 _TEMPORARY_ERRORS = (httpx.TimeoutException, httpx.NetworkError, httpx.RemoteProtocolError, httpx.ProxyError)
+_UNSENT_ERRORS = (httpx.ConnectError, httpx.ConnectTimeout, httpx.ProxyError)
+_TRIAL_UNFINISHED = "urn:judge-relay:trial-unfinished"
 _log = logging.getLogger("judge_relay")
 
 
@@ -70,6 +72,10 @@ class Request:
     # The time that the request may take in addition to the client's timeout and its own parameter `wait`.
     extra_seconds: float = 0
     outlasts_outages: bool = False
+    # If false, the request is only resent when it certainly had no effect.
+    is_repeatable: bool = True
+    # How long to wait before the first try.
+    pause_seconds: float = 0
 
     def build(self, http: httpx.Client | httpx.AsyncClient) -> httpx.Request:
         query = {name: value for name, value in with_texts(self.query).items() if value is not None}
@@ -125,7 +131,9 @@ class Retries:
 
     def __init__(self, request: Request, retry_seconds: float) -> None:
         self.request = request
-        self._deadline = math.inf if request.outlasts_outages else time.monotonic() + retry_seconds
+        self._retry_seconds = math.inf if request.outlasts_outages else retry_seconds
+        self._began = time.monotonic()
+        self._failing_since: float | None = None
         self._backoff = 0.2
 
     def delay_after(self, failure: Exception) -> float:
@@ -136,9 +144,23 @@ class Retries:
             delay += failure.retry_after or 0
         elif not isinstance(failure, _TEMPORARY_ERRORS):
             raise failure
-        if time.monotonic() + delay > self._deadline:
+        had_no_effect = (
+            failure.status == 429 if isinstance(failure, RelayError) else isinstance(failure, _UNSENT_ERRORS)
+        )
+        if not (self.request.is_repeatable or had_no_effect) or time.monotonic() + delay > self._deadline_after(
+            failure
+        ):
             raise failure
         _log.warning("%s %s is repeated in %.1f s: %r", self.request.method, self.request.path, delay, failure)
         if isinstance(failure, RelayError) and failure.status == 503:
             self.request = self.request.lighter()
         return delay
+
+    def _deadline_after(self, failure: Exception) -> float:
+        """The time that the service spends working on a long request doesn't count toward `retry_seconds`."""
+        if isinstance(failure, RelayError) and failure.problem.get("type") == _TRIAL_UNFINISHED:
+            self._failing_since = None
+            return self._began + max(self.request.extra_seconds, self._retry_seconds)
+        if self._failing_since is None:
+            self._failing_since = min(time.monotonic(), self._began + self.request.extra_seconds)
+        return self._failing_since + self._retry_seconds

@@ -21,6 +21,9 @@ class RowUpdate(TypedDict):
     score: float | None
     max_score: float | None
     groups: list[GroupScore] | None
+    time_max_ms: int | None
+    time_total_ms: int | None
+    memory_max_bytes: int | None
     excluded: bool
     marker: str
 
@@ -97,6 +100,9 @@ def _from_submission(current: SubmissionSummary, marker: _Marker) -> RowUpdate:
         "score": current.get("score"),
         "max_score": current.get("max_score"),
         "groups": current.get("groups"),
+        "time_max_ms": current.get("time_max_ms"),
+        "time_total_ms": current.get("time_total_ms"),
+        "memory_max_bytes": current.get("memory_max_bytes"),
         "excluded": current.get("excluded_at") is not None,
         "marker": str(marker),
     }
@@ -117,6 +123,9 @@ def _from_event(event: Event, marker: _Marker) -> RowUpdate | None:
         "score": data.get("score", data.get("standing_score")),
         "max_score": data.get("max_score", data.get("standing_max_score")),
         "groups": data.get("groups"),
+        "time_max_ms": data.get("time_max_ms"),
+        "time_total_ms": data.get("time_total_ms"),
+        "memory_max_bytes": data.get("memory_max_bytes"),
         "excluded": bool(excluded),
         "marker": str(marker),
     }

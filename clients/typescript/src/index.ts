@@ -20,6 +20,9 @@ export type Payloads = Schemas["Payloads"];
 export type EventOf<Type extends keyof Payloads> = Event & { type: Type; data: Payloads[Type] };
 export type UploadOptions = paths["/v1/admin/problems/{problem_id}"]["put"]["parameters"]["query"];
 export type RejudgeOptions = Pick<Schemas["RejudgeBody"], "reason" | "priority">;
+export type ComparisonOptions = RejudgeOptions & Pick<Schemas["RejudgeBatchBody"], "repeat">;
+export type ErasureOptions = Omit<Schemas["EraseUserBody"], "user_id" | "confirm">;
+export type WebhookOptions = Omit<Schemas["NewWebhook"], "name" | "url">;
 export type DisqualificationOptions = Omit<Schemas["DisqualificationBody"], "user_id">;
 export type ResultFilters = paths["/v1/results"]["get"]["parameters"]["query"];
 export type SubmissionFilters = Routes["/v1/submissions"]["get"]["parameters"]["query"];
@@ -61,10 +64,25 @@ export interface WaitOptions {
   signal?: AbortSignal;
 }
 
+type Reply<T> = Promise<{ data?: T; error?: unknown; response: Response }>;
+
+interface SendOptions {
+  /** The seconds that the request may take in addition to the timeout. */
+  wait?: number;
+  retrySeconds?: number;
+  stop?: AbortSignal;
+  /** If false, the request is only resent when it certainly had no effect. */
+  isRepeatable?: boolean;
+}
+
 const TEMPORARY_STATUSES = [408, 429, 500, 502, 503, 504];
+const UNSENT_CODES = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "UND_ERR_CONNECT_TIMEOUT"];
+const TRIAL_UNFINISHED = "urn:judge-relay:trial-unfinished";
 /** Gateways that are built on Envoy cut a request after 15 s by default. */
 const WAIT_SECONDS = 10;
 const UPLOAD_SECONDS = 600;
+/** For routes that can't wait for a change. */
+const POLL_MS = 500;
 /** Node fires a longer timer at once. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
@@ -93,7 +111,7 @@ export class RelayError extends Error {
 
 /** One tenant's access. */
 export class Relay {
-  /** The typed routes of a backend, without retries or a timeout. */
+  /** All routes with their types, without retries or a timeout. */
   readonly api: Client<Routes>;
   private readonly timeoutSeconds: number;
 
@@ -154,7 +172,7 @@ export class Relay {
 
   /** Starts a run, and returns it as it is after at most `wait` seconds. */
   startRun(body: Schemas["RunBody"], query: { wait?: number } = {}): Promise<Schemas["Run"]> {
-    return this.send((signal) => this.api.POST("/v1/runs", { params: { query }, body, signal }), query.wait);
+    return this.send((signal) => this.api.POST("/v1/runs", { params: { query }, body, signal }), query);
   }
 
   /** Returns a started run once it has finished or failed. */
@@ -163,7 +181,7 @@ export class Relay {
     const query = { wait: WAIT_SECONDS };
     const params = { path: { id: run.id }, query };
     while (run.state === "pending" || run.state === "running") {
-      run = await this.send((signal) => this.api.GET("/v1/runs/{id}", { params, signal }), query.wait);
+      run = await this.send((signal) => this.api.GET("/v1/runs/{id}", { params, signal }), query);
     }
     return run;
   }
@@ -195,13 +213,27 @@ export class Relay {
       bodySerializer: () => zip,
     };
     const put = (signal: AbortSignal) => this.api.PUT("/v1/admin/problems/{problem_id}", { ...request, signal });
-    return this.send(put, UPLOAD_SECONDS);
+    return this.send(put, { wait: Math.max(UPLOAD_SECONDS, options.timeout_seconds ?? 0) });
+  }
+
+  /** Judges the problem's own solutions, and returns once that has finished. Check `passed`. Needs an operator. */
+  async verifyProblem(id: string, options: Schemas["VerificationBody"] = {}): Promise<Schemas["Verification"]> {
+    const request = { params: { path: { problem_id: id } }, body: options };
+    const start = (signal: AbortSignal) =>
+      this.api.POST("/v1/admin/problems/{problem_id}/verifications", { ...request, signal });
+    let verification = await this.send(start, { isRepeatable: false });
+    const params = { path: { id: verification.id } };
+    while (!verification.finished) {
+      await sleep(POLL_MS);
+      verification = await this.send((signal) => this.api.GET("/v1/admin/verifications/{id}", { params, signal }));
+    }
+    return verification;
   }
 
   /** Reads a submission; with `wait`, as soon as it changes or no longer has `version`. */
   submission(id: string, query: { wait?: number; version?: string } = {}) {
     const params = { path: { id }, query };
-    return this.send((signal) => this.api.GET("/v1/submissions/{id}", { params, signal }), query.wait);
+    return this.send((signal) => this.api.GET("/v1/submissions/{id}", { params, signal }), query);
   }
 
   /** Returns the submission once it is judged, parked or cancelled. `signal` ends the wait with an error. */
@@ -210,7 +242,7 @@ export class Relay {
     for (;;) {
       const params = { path: { id }, query };
       const read = (signal: AbortSignal) => this.api.GET("/v1/submissions/{id}", { params, signal });
-      const submission: Schemas["SubmissionAnswer"] = await this.send(read, query.wait, undefined, stop);
+      const submission: Schemas["SubmissionAnswer"] = await this.send(read, { wait: query.wait, stop });
       if (!isUnfinished(submission)) return submission;
       query = { wait: WAIT_SECONDS, version: submission.version };
     }
@@ -221,7 +253,7 @@ export class Relay {
     const page = (after?: string) => this.submissionsPage({ after }, stop);
     const one = (id: string, wait: number) => {
       const params = { path: { id }, query: { wait } };
-      return this.send((signal) => this.api.GET("/v1/submissions/{id}", { params, signal }), wait, undefined, stop);
+      return this.send((signal) => this.api.GET("/v1/submissions/{id}", { params, signal }), { wait, stop });
     };
     return awaitAll([...ids], { page, one }, onProgress);
   }
@@ -267,6 +299,54 @@ export class Relay {
     return batch as Schemas["RejudgeBatch"];
   }
 
+  /** Counts what `rejudgeBatch` would rejudge. Needs an operator. */
+  async previewRejudge(selection: Schemas["SelectionBody"]) {
+    requireValues(selection);
+    const body = { selection, dry_run: true };
+    const preview = await this.send((signal) => this.api.POST("/v1/admin/rejudge-batches", { body, signal }));
+    return preview as Schemas["PreviewAnswer"];
+  }
+
+  /** Like `rejudgeBatch`, but the verdicts stay as they are until you call `applyRejudge`. */
+  compareRejudge(key: string, selection: Schemas["SelectionBody"], options: ComparisonOptions = {}) {
+    const comparison = { ...options, shadow: true };
+    return this.rejudgeBatch(key, selection, comparison);
+  }
+
+  /** Returns the batch once it's done, compared, paused or cancelled. `signal` ends the wait with an error. */
+  async waitForRejudge(id: string, { signal: stop }: { signal?: AbortSignal } = {}): Promise<Schemas["RejudgeBatch"]> {
+    const params = { path: { id } };
+    const read = (signal: AbortSignal) => this.api.GET("/v1/admin/rejudge-batches/{id}", { params, signal });
+    for (;;) {
+      const batch = await this.send(read, { stop });
+      if (batch.state !== "running" && batch.state !== "applying") return batch;
+      await sleep(POLL_MS, undefined, { signal: stop });
+    }
+  }
+
+  /** The submissions whose verdict or score the batch has changed or would change. */
+  rejudgeDifferences(id: string): Promise<Schemas["Difference"][]> {
+    return this.allItems((query, signal) =>
+      this.api.GET("/v1/admin/rejudge-batches/{id}/differences", { params: { path: { id }, query }, signal }),
+    );
+  }
+
+  /** Starts applying a comparison's verdicts. To choose among them, list submissions in `only` or `except`. */
+  async applyRejudge(id: string, choice: Schemas["ApplyBody"] = {}): Promise<Schemas["RejudgeBatch"]> {
+    requireValues(choice);
+    const request = { params: { path: { id } }, body: choice };
+    const apply = (signal: AbortSignal) =>
+      this.api.POST("/v1/admin/rejudge-batches/{id}:apply", { ...request, signal });
+    return this.send(apply, { isRepeatable: false });
+  }
+
+  /** Stops a batch, or discards a comparison. */
+  cancelRejudge(id: string): Promise<Schemas["RejudgeBatch"]> {
+    const params = { path: { id } };
+    const cancel = (signal: AbortSignal) => this.api.POST("/v1/admin/rejudge-batches/{id}:cancel", { params, signal });
+    return this.send(cancel, { isRepeatable: false });
+  }
+
   /** Stops counting a submission. The status is 409 if it's already excluded. Needs an operator. */
   exclude(id: string, options: Schemas["ExclusionBody"] = {}): Promise<Schemas["ExclusionAnswer"]> {
     const request = { params: { path: { id } }, body: options };
@@ -300,16 +380,28 @@ export class Relay {
   }
 
   /** The disqualifications, newest first. */
-  async disqualifications(): Promise<Schemas["Disqualification"][]> {
-    const items: Schemas["Disqualification"][] = [];
-    let after: string | undefined;
-    do {
-      const params = { query: { after } };
-      const page = await this.send((signal) => this.api.GET("/v1/admin/disqualifications", { params, signal }));
-      items.push(...page.items);
-      after = page.next ?? undefined;
-    } while (after);
-    return items;
+  disqualifications(): Promise<Schemas["Disqualification"][]> {
+    return this.allItems((query, signal) => this.api.GET("/v1/admin/disqualifications", { params: { query }, signal }));
+  }
+
+  /** Erases a user for good, everywhere or in one `contest_id` or `course_id`, and waits. Needs an admin. */
+  async eraseUser(userId: string, { dry_run, ...scope }: ErasureOptions = {}): Promise<Schemas["Erasure"]> {
+    requireValues(scope);
+    const body = { ...scope, user_id: userId, dry_run, confirm: !dry_run };
+    const erase = () =>
+      this.send((signal) => this.api.POST("/v1/admin/users:erase", { body, signal }), { wait: WAIT_SECONDS });
+    let erasure = await erase();
+    while (!(dry_run || erasure.finished)) {
+      const later = await erase();
+      erasure = { ...later, found: erasure.found, deleted: erasure.deleted + later.deleted };
+    }
+    return erasure;
+  }
+
+  /** Creates an endpoint. Store its `secret`, which isn't shown again. Needs an admin. */
+  createWebhook(name: string, url: string, options: WebhookOptions = {}): Promise<Schemas["WebhookEndpoint"]> {
+    const body = { ...options, name, url };
+    return this.send((signal) => this.api.POST("/v1/admin/webhooks", { body, signal }), { isRepeatable: false });
   }
 
   /** Yields each user's results, from all pages. */
@@ -353,7 +445,7 @@ export class Relay {
       // "now" must become a cursor at once: repeating it after a failure would skip events.
       const query = { ...options, after, wait: after === "now" ? 0 : WAIT_SECONDS };
       const read = (signal: AbortSignal) => this.api.GET("/v1/events", { params: { query }, signal });
-      const page = await this.send(read, query.wait, Infinity, stop);
+      const page = await this.send(read, { wait: query.wait, retrySeconds: Infinity, stop });
       yield* page.items;
       if (page.next !== after) await save(page.next);
       after = page.next;
@@ -377,17 +469,31 @@ export class Relay {
 
   private submissionsPage(filters: SubmissionFilters, stop?: AbortSignal): Promise<Schemas["SubmissionList"]> {
     const params = { query: { limit: 200, ...filters } };
-    return this.send((signal) => this.api.GET("/v1/submissions", { params, signal }), 0, undefined, stop);
+    return this.send((signal) => this.api.GET("/v1/submissions", { params, signal }), { stop });
+  }
+
+  private async allItems<Item>(
+    read: (
+      query: { limit: number; after?: string },
+      signal: AbortSignal,
+    ) => Reply<{ items: Item[]; next?: string | null }>,
+  ): Promise<Item[]> {
+    const items: Item[] = [];
+    let after: string | undefined;
+    do {
+      const page = await this.send((signal) => read({ limit: 200, after }, signal));
+      items.push(...page.items);
+      after = page.next ?? undefined;
+    } while (after);
+    return items;
   }
 
   private async send<T>(
-    call: (signal: AbortSignal) => Promise<{ data?: T; error?: unknown; response: Response }>,
-    waitSeconds = 0,
-    retrySeconds = this.options.retrySeconds ?? 60,
-    stop?: AbortSignal,
+    call: (signal: AbortSignal) => Reply<T>,
+    { wait = 0, retrySeconds = this.options.retrySeconds ?? 60, stop, isRepeatable = true }: SendOptions = {},
   ): Promise<T> {
-    const deadline = performance.now() + 1000 * retrySeconds;
-    const limitSeconds = this.timeoutSeconds + waitSeconds;
+    const deadlineAfter = deadlines(1000 * wait, 1000 * retrySeconds);
+    const limitSeconds = this.timeoutSeconds + wait;
     for (let backoff = 200; ; backoff = Math.min(2 * backoff, 5000)) {
       stop?.throwIfAborted();
       let delay = (backoff * (1 + Math.random())) / 2;
@@ -402,7 +508,8 @@ export class Relay {
         throw new RelayError(response.status, error);
       } catch (failure) {
         stop?.throwIfAborted();
-        if (!(attempt.signal.aborted || isTemporary(failure)) || performance.now() + delay > deadline) throw failure;
+        const mayResend = isRepeatable ? attempt.signal.aborted || isTemporary(failure) : hadNoEffect(failure);
+        if (!mayResend || performance.now() + delay > deadlineAfter(failure)) throw failure;
         if (this.options.onRetry) this.options.onRetry(failure);
         else console.warn(`judge-relay: a request is repeated after ${failure}`);
       } finally {
@@ -411,6 +518,20 @@ export class Relay {
       await sleep(delay, undefined, { signal: stop });
     }
   }
+}
+
+/** Until when a request is resent after a failure. The time that the service works on it doesn't count toward `retryMs`. */
+function deadlines(waitMs: number, retryMs: number): (failure: unknown) => number {
+  const began = performance.now();
+  let failingSince: number | undefined;
+  return (failure) => {
+    if (failure instanceof RelayError && failure.problem?.type === TRIAL_UNFINISHED) {
+      failingSince = undefined;
+      return began + Math.max(waitMs, retryMs);
+    }
+    failingSince ??= Math.min(performance.now(), began + waitMs);
+    return failingSince + retryMs;
+  };
 }
 
 /** Passes a request as a URL and plain options, because the `fetch` of a library refuses Node's own `Request`. */
@@ -451,6 +572,11 @@ function isTemporary(failure: unknown): boolean {
   // Under Jest, fetch has another class TypeError than this module, so `instanceof` would fail.
   const { name, cause } = (failure ?? {}) as Partial<Error>;
   return name === "TypeError" && cause !== undefined;
+}
+
+function hadNoEffect(failure: unknown): boolean {
+  if (failure instanceof RelayError) return failure.status === 429;
+  return UNSENT_CODES.includes((failure as { cause?: { code?: string } } | undefined)?.cause?.code ?? "");
 }
 
 /** Whether the event has this type. If so, the compiler knows the fields of its `data`. */

@@ -14,6 +14,9 @@ export interface RowUpdate {
   score: number | null;
   max_score: number | null;
   groups: Schemas["GroupScore"][] | null;
+  time_max_ms: number | null;
+  time_total_ms: number | null;
+  memory_max_bytes: number | null;
   excluded: boolean;
   marker: string;
 }
@@ -103,6 +106,9 @@ function fromSubmission(current: Submission, marker: Marker): RowUpdate {
     score: current.score ?? null,
     max_score: current.max_score ?? null,
     groups: current.groups ?? null,
+    time_max_ms: current.time_max_ms ?? null,
+    time_total_ms: current.time_total_ms ?? null,
+    memory_max_bytes: current.memory_max_bytes ?? null,
     excluded: Boolean(current.excluded_at),
     marker: marker.toString(),
   };
@@ -122,6 +128,9 @@ function fromEvent(event: Event, marker: Marker): RowUpdate | undefined {
     score: data.score ?? data.standing_score ?? null,
     max_score: data.max_score ?? data.standing_max_score ?? null,
     groups: data.groups ?? null,
+    time_max_ms: data.time_max_ms ?? null,
+    time_total_ms: data.time_total_ms ?? null,
+    memory_max_bytes: data.memory_max_bytes ?? null,
     excluded: Boolean(excluded),
     marker: marker.toString(),
   };
