@@ -54,8 +54,8 @@ async fn keys_of_two_tenants_are_two_keys() {
     let scene = scene().await;
     token_row(&scene.pool, "o", "other", "operator").await.expect("a token");
     for path in [BATCHES, REPLAYS] {
-        let first = scene.keyed(path, "k", &json!({"selection": {"user_id": "u"}})).await;
-        let other = scene.post(path, "o", "k", &json!({"selection": {"user_id": "v"}})).await;
+        let first = scene.keyed(path, "k", &json!({"selection": {"from": "2020-01-01T00:00:00Z"}})).await;
+        let other = scene.post(path, "o", "k", &json!({"selection": {"from": "2021-01-01T00:00:00Z"}})).await;
         assert_eq!((first.status, other.status), (201, 201), "{other:?}");
     }
 }

@@ -106,7 +106,7 @@ async fn a_selection_needs_a_field_that_is_not_null() {
 #[actix::test]
 async fn commands_over_a_selection_refuse_an_unknown_tenant() {
     let scene = scene().await;
-    let body = json!({"selection": {"problem_id": "p"}, "dry_run": true});
+    let body = json!({"selection": {"from": "2020-01-01T00:00:00Z"}, "dry_run": true});
     for route in ["rejudge-batches", "event-replays", "submissions:cancel", "submissions:exclude"] {
         assert_eq!(scene.act(ADMIN, &format!("/v1/admin/{route}?tenant=typo"), &body).await.paths(), ["tenant"]);
         assert_eq!(scene.act(ADMIN, &format!("/v1/admin/{route}?tenant=other"), &body).await.status, 200);

@@ -38,7 +38,9 @@ async fn everything_that_matches_is_redriven_or_cancelled_after_a_look_at_it() {
     assert_eq!((&dry["count"], &dry["is_exact"], &dry["examples"][0]["id"]), (&json!(1), &json!(true), &json!(parked)));
     assert_eq!(scene.one(RECORD).await, "", "nothing was done");
     let done = scene.act(OPERATOR, redrive, &body(false)).await.json();
-    assert_eq!(done, json!({"dry_run": false, "done": 1, "refused": [], "next": null}));
+    let item =
+        json!({"id": parked, "outcome": "redriven", "reason": null, "cancelled_generation": null, "state": null});
+    assert_eq!(done, json!({"dry_run": false, "done": 1, "refused": [], "items": [item], "next": null}));
     let cancel = "/v1/admin/submissions:cancel";
     assert_eq!(scene.act(OPERATOR, cancel, &body(true)).await.json()["count"], 2);
     assert_eq!(scene.act(OPERATOR, cancel, &body(false)).await.json()["done"], 2);

@@ -1,6 +1,8 @@
 //! `redrive`, `cancel`, `exclude`, `include`, `disqualify`, `reinstate`, `lanes` and `dead-letters`.
 
+use judge_relay_fake_controller::{Config, Weights};
 use judge_relay_lab::variables::ADMIN_TOKEN;
+use judge_relay_protocol::Verdict;
 use judge_relay_store::delivery::submissions::NewSubmission;
 use serde_json::json;
 
@@ -34,7 +36,8 @@ pub(super) async fn paused_site(database: TestDatabase) -> Site {
          union all select sha256('{TWIN}'), 'command line', '{TENANT}', 'operator', true"
     );
     database.execute(&tokens).await;
-    TestApp::builder().database(database).variable("JUDGE_RELAY_ADMIN_TENANT", TENANT).serve().await
+    let judge = Config { weights: Weights::only(Verdict::Accepted), ..Config::default() };
+    TestApp::builder().database(database).fake_judge(judge).variable("JUDGE_RELAY_ADMIN_TENANT", TENANT).serve().await
 }
 
 /// Has the judged submissions `j1` and `j2`, the parked `p1` to `p3`, and the pending `w1` and `w2`.
