@@ -98,7 +98,8 @@ fn files_routes_and_variables_in_the_text_exist() {
         {
             root.join(first).exists()
         } else if first.starts_with("JUDGE_RELAY_") || first.starts_with("HENG_") {
-            first == judge_relay_stack::DATA_VARIABLE
+            [judge_relay_stack::DATA_VARIABLE, judge_relay_config::URL_VARIABLE, judge_relay_config::TOKEN_VARIABLE]
+                .contains(&first)
                 || judge_relay_config::up::VARIABLES.contains(&first)
                 || known_variables().any(|variable| variable.name == first)
         } else if let Some((method, path)) = code.split_once(' ').filter(|(_, path)| path.starts_with("/v1/")) {

@@ -86,8 +86,16 @@ fn long_lists_go_by_name() {
 #[test]
 fn json_rows_require_their_nullable_columns() {
     // These are not just rows of a statement. Most are stored JSON, in which earlier versions left fields out.
-    const NOT_ROWS: [&str; 7] =
-        ["ActorSnapshot", "DeliveryHead", "Lease", "ReplacedPart", "ReportedPass", "Selection", "WebhookAttempt"];
+    const NOT_ROWS: [&str; 8] = [
+        "ActorSnapshot",
+        "BlockedRejudges",
+        "DeliveryHead",
+        "Lease",
+        "ReplacedPart",
+        "ReportedPass",
+        "Selection",
+        "WebhookAttempt",
+    ];
     let mut problems = Vec::new();
     for (path, text) in sources("crates/store/src crates/lab/src/sql") {
         // A struct inside `json_row!` is indented.

@@ -200,7 +200,6 @@ async fn only_the_option_leads_to_the_database_while_the_url_is_set() {
         "erase --user ann",
         "gradings list",
         "webhooks list",
-        "submissions imports",
         "quarantine list",
         "data-loss list",
         "instances",
