@@ -112,7 +112,7 @@ pub enum ApiError {
     /// 503: a grading has reached its deadline.
     GradingUnfinished,
     /// 503: an upload's trial hasn't finished. The text says how to resume it.
-    TrialUnfinished(String),
+    TrialUnfinished(String, Uuid),
     /// 503: the stored copy of a problem's file differs from what was uploaded, or cannot be read.
     FileDamaged,
     /// 503: Redis failed.
@@ -147,6 +147,9 @@ pub struct ProblemDetails {
     /// The submission that the idempotency key belongs to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub submission_id: Option<String>,
+    /// The verification that an upload is waiting for. Instead of resending the upload right away, you can poll this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verification_id: Option<Uuid>,
     /// The number of seconds to wait before you retry the request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retry_after: Option<u32>,
@@ -193,7 +196,7 @@ impl ApiError {
             | ApiError::TooManyStreams(_)
             | ApiError::TooManyReports
             | ApiError::GradingUnfinished
-            | ApiError::TrialUnfinished(_)
+            | ApiError::TrialUnfinished(..)
             | ApiError::ShuttingDown => StatusCode::SERVICE_UNAVAILABLE,
             ApiError::Internal => StatusCode::INTERNAL_SERVER_ERROR,
         }
@@ -242,7 +245,7 @@ impl ApiError {
             }
             ApiError::TooManyRuns => ("too-many-runs", "Too many runs are waiting"),
             ApiError::ShuttingDown => ("shutting-down", "This replica is shutting down"),
-            ApiError::TrialUnfinished(_) => ("trial-unfinished", "The upload's trial hasn't finished"),
+            ApiError::TrialUnfinished(..) => ("trial-unfinished", "The upload's trial hasn't finished"),
             ApiError::GradingUnfinished => ("grading-unfinished", "The grading has reached its deadline"),
             ApiError::BodyTooSlow => ("body-too-slow", "The body did not arrive in time"),
             ApiError::KeyTaken(_) | ApiError::CommandKeyTaken(..) => {
@@ -307,7 +310,7 @@ impl ApiError {
             ApiError::GradingUnfinished => {
                 "Send the same files again to continue. The status shows whether judging is held up.".to_owned()
             }
-            ApiError::TrialUnfinished(why) => why.clone(),
+            ApiError::TrialUnfinished(why, _) => why.clone(),
             ApiError::BadBody(what) => format!("{what}. Send one JSON document in UTF-8."),
             ApiError::Unauthenticated => {
                 "Send the header Authorization: Bearer <token> with a token that is neither revoked nor expired."
@@ -409,6 +412,7 @@ impl ApiError {
             },
             problems,
             submission_id,
+            verification_id: if let ApiError::TrialUnfinished(_, id) = self { Some(*id) } else { None },
             retry_after: self.retry_after(),
             oldest_cursor: if let ApiError::CursorExpired(oldest) = self { Some(oldest.to_string()) } else { None },
         }
@@ -495,7 +499,7 @@ impl From<OperationError> for ApiError {
             OperationError::NeedsSharedControls => ApiError::NeedsSharedControls,
             OperationError::OutlivesCaller(own_expiry) => ApiError::OutlivesCaller(own_expiry),
             OperationError::TooManyRuns => ApiError::TooManyRuns,
-            OperationError::TrialUnfinished(why) => ApiError::TrialUnfinished(why),
+            OperationError::TrialUnfinished(why, id) => ApiError::TrialUnfinished(why, id),
             OperationError::Service(_) => ApiError::Internal,
             OperationError::Store(error) => error.into(),
         }

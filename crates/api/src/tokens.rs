@@ -45,9 +45,14 @@ impl fmt::Debug for MadeToken {
 /// Describes the caller's own token, and returns the service's version.
 #[utoipa::path(
     get, path = "/v1/caller", tag = "tokens",
-    responses((status = 200, description = "The caller", body = CallerReport)),
+    responses(
+        (status = 200, description = "The caller", body = CallerReport),
+        (status = 422, description = "The request names a tenant that doesn't exist"),
+    ),
 )]
-pub async fn read_caller(Call { api, caller, .. }: Call<Read>) -> Reply {
+pub async fn read_caller(call: Call<Read>) -> Reply {
+    super::admin::known_tenant(&call).await?;
+    let Call { api, caller, .. } = call;
     Ok(HttpResponse::Ok().json(CallerReport {
         name: caller.name,
         role: caller.role.as_str().to_owned(),

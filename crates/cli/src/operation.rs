@@ -288,7 +288,7 @@ pub(super) fn refusal(error: OperationError) -> StoreResult<CommandOutput> {
         OperationError::Invalid(problems) => describe(&problems).replace('\n', "; "),
         OperationError::NotFound(what) => format!("there is no such {what}"),
         OperationError::NoSuchName(what, names) => no_such_name(what, &names),
-        OperationError::NotNow(reason) | OperationError::TrialUnfinished(reason) => reason,
+        OperationError::NotNow(reason) | OperationError::TrialUnfinished(reason, _) => reason,
         OperationError::KeyTaken(what, id) => key_taken(what, id),
         OperationError::TokenNameTaken(name) => format!("a live token is called {name}; rotate or revoke it"),
         OperationError::Forbidden(roles) => format!("this needs one of the roles {roles}"),

@@ -18,6 +18,7 @@ const RENAMED: &[(&str, &str)] = &[
     ("$.selection.stuck_seconds", "--stuck"),
     ("$.selection.user_id", "--user"),
     ("header Idempotency-Key", "--idempotency-key"),
+    ("tenant", "--tenant"),
 ];
 
 /// One line for each problem.

@@ -17,6 +17,7 @@ mod layouts;
 pub mod line_markers;
 mod oddities;
 mod options;
+mod outside;
 mod pasted;
 mod programs;
 mod solution_folder;

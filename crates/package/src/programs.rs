@@ -15,7 +15,7 @@ use crate::source_text::SourceText;
 use crate::spool::Spool;
 use crate::tree::listing::Listing;
 use crate::tree::{Tree, split_extension, split_folder, unreadable};
-use crate::{Error, line_markers, refuse, text};
+use crate::{Error, line_markers, outside, refuse, text};
 
 pub const HEADERS: [&str; 6] = ["h", "hh", "hpp", "hxx", "h++", "inc"];
 
@@ -137,11 +137,14 @@ pub fn jury_program(
         return Ok((program, Testlib::of(&tree.exact_text(&source.path, RESTORED_BYTES_MAX)?, false)));
     }
     let path = &source.path;
-    let is_elsewhere = tree.find(path).is_none();
-    let outside = tree.outside(path).filter(|_| is_elsewhere);
-    let (files, name) = outside.as_ref().map_or((tree, path), |(files, name)| (files, name));
-    let mut paster = Paster::new(files, tree.is_local && is_elsewhere && outside.is_none(), signs);
-    let Some(found) = paster.find(name) else { refuse!("the checker or interactor {path} is not among the files") };
+    let place = match tree.outside.get(path) {
+        _ if tree.find(path).is_some() => Place::Tree,
+        Some(program) => Place::Sent(program),
+        None if tree.is_local => Place::Disk(outside::Program::default()),
+        None => Place::Tree,
+    };
+    let mut paster = Paster::new(tree, place, signs);
+    let Some(found) = paster.find(path) else { refuse!("the checker or interactor {path} is not among the files") };
     let of_script = || is_script(tree, &found, &["python3"]).then_some("python");
     let Some(language) = language_of(&found).or_else(of_script) else {
         refuse!(
@@ -177,22 +180,31 @@ pub fn jury_program(
     Ok((Program { language: language.to_owned(), options, source: spool.add(&text)? }, testlib))
 }
 
-/// The absolute paths of a program's source on this machine, and of the headers that it includes.
-pub fn files_on_disk(path: &str) -> Result<BTreeSet<String>, Error> {
+/// A program's source on this machine, with the headers that it includes. `None` if there's no such file.
+pub fn from_disk(path: &str) -> Result<Option<outside::Program>, Error> {
     // This encoding reads any bytes. The upload itself rejects invalid ones.
     let tree = Tree::of(Listing { zip: None, entries: Vec::new(), unreadable_name: None }, "latin1".parse().ok())?;
     let mut signs = Signs::default();
-    let mut paster = Paster::new(&tree, true, &mut signs);
-    match paster.find(path) {
-        Some(source) if matches!(language_of(&source), Some("c" | "cpp")) => paster.paste(&source).map(|_| paster.seen),
-        source => Ok(BTreeSet::from_iter(source)),
-    }
+    let mut paster = Paster::new(&tree, Place::Disk(outside::Program::default()), &mut signs);
+    let Some(source) = paster.find(path) else { return Ok(None) };
+    match language_of(&source) {
+        Some("c" | "cpp") => paster.paste(&source)?,
+        language => paster.read(&source, language.unwrap_or_default())?,
+    };
+    Ok(if let Place::Disk(program) = paster.place { Some(program) } else { None })
+}
+
+/// Where a program's files are.
+enum Place<'a> {
+    Tree,
+    /// Elsewhere on this machine. It records what has been read.
+    Disk(outside::Program),
+    Sent(&'a outside::Program),
 }
 
 struct Paster<'a> {
     tree: &'a Tree,
-    /// The program is not a part of the problem's files.
-    is_on_disk: bool,
+    place: Place<'a>,
     signs: &'a mut Signs,
     seen: BTreeSet<String>,
     bytes: usize,
@@ -200,30 +212,39 @@ struct Paster<'a> {
 }
 
 impl<'a> Paster<'a> {
-    fn new(tree: &'a Tree, is_on_disk: bool, signs: &'a mut Signs) -> Paster<'a> {
-        Paster { tree, is_on_disk, signs, seen: BTreeSet::new(), bytes: 0, missing: BTreeSet::new() }
+    fn new(tree: &'a Tree, place: Place<'a>, signs: &'a mut Signs) -> Paster<'a> {
+        Paster { tree, place, signs, seen: BTreeSet::new(), bytes: 0, missing: BTreeSet::new() }
     }
 
-    fn find(&self, path: &str) -> Option<String> {
-        if !self.is_on_disk {
-            return self.tree.find(path);
+    fn find(&mut self, path: &str) -> Option<String> {
+        match &mut self.place {
+            Place::Tree => self.tree.find(path),
+            Place::Sent(program) => program.found.get(path).cloned(),
+            Place::Disk(program) => {
+                let (folder, name) = split_folder(path);
+                let file = Path::new(".").join(folder).canonicalize().ok()?.join(name);
+                let found = file.to_str().filter(|_| file.is_file())?;
+                Some(program.found.entry(path.to_owned()).or_insert_with(|| found.to_owned()).clone())
+            }
         }
-        let (folder, name) = split_folder(path);
-        let file = Path::new(".").join(folder).canonicalize().ok()?.join(name);
-        file.to_str().filter(|_| file.is_file()).map(str::to_owned)
     }
 
     fn read(&mut self, path: &str, language: &str) -> Result<String, Error> {
-        let text = if self.is_on_disk {
-            let mut bytes = Vec::new();
-            let read = File::open(path).and_then(|file| file.take(SOURCE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes));
-            self.bytes += read.map_err(|error| unreadable(path, error))?;
-            SourceText::decode(path, &bytes, self.tree.encoding).check()?.normalized()
-        } else {
-            let text = self.tree.text(path, SOURCE_BYTES_MAX)?;
-            self.bytes += text.len();
-            text
+        let elsewhere = match &mut self.place {
+            Place::Tree => None,
+            Place::Sent(program) => Some(program.files.get(path).ok_or_else(|| unreadable(path, "it wasn't sent"))?),
+            Place::Disk(program) => {
+                let bytes = program.files.entry(path.to_owned()).or_default();
+                let read = File::open(path).and_then(|file| file.take(SOURCE_BYTES_MAX as u64 + 1).read_to_end(bytes));
+                read.map_err(|error| unreadable(path, error))?;
+                Some(&*bytes)
+            }
         };
+        let text = match elsewhere {
+            Some(bytes) => SourceText::decode(path, bytes, self.tree.encoding).check()?.normalized(),
+            None => self.tree.text(path, SOURCE_BYTES_MAX)?,
+        };
+        self.bytes += elsewhere.map_or(text.len(), Vec::len);
         if split_folder(path).1 != "testlib.h" && !text.contains(TESTLIB_GUARD) {
             self.signs.search(language, &text);
         }

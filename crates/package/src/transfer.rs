@@ -1,5 +1,6 @@
 //! Packs a problem on this machine into one zip, from which the service reads the same problem.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufWriter, Read, Write};
 use std::path::Path;
@@ -11,8 +12,9 @@ use rawzip::path::EntryPath;
 use rawzip::{CompressionMethod, ZipArchiveWriter};
 
 use crate::flat_zip::next_chunk;
+use crate::outside::{self, Programs};
 use crate::tree::listing::{Entry, list_raw};
-use crate::tree::{common_folder, outside_folder, reader_of, unreadable};
+use crate::tree::{Tree, reader_of, split_folder, unreadable};
 use crate::{Bounds, Error, Input, check_zip_size, programs, refuse};
 
 const FILE: u32 = 0o100_644;
@@ -24,25 +26,26 @@ const OVERHEAD_BYTES: u64 = 1024;
 pub fn zip_for_service(path: &Path, options: &UploadOptions, bounds: &Bounds) -> Result<File, Error> {
     let input = Input::Local(path.to_owned());
     check_zip_size(&input, bounds)?;
-    let mut outside = Vec::new();
-    for option in options.checker.iter().chain(&options.interactor).filter(|option| Path::new(option).is_file()) {
-        let files = programs::files_on_disk(option)?;
-        let top = common_folder(files.iter().map(String::as_str));
-        outside.extend(files.iter().map(|file| (outside_folder(option) + &file[top.len()..], file.clone())));
+    let mut outside = Programs::new();
+    for option in options.checker.iter().chain(&options.interactor) {
+        if Path::new(option).is_file()
+            && !is_among(&Tree::open(Input::Local(path.to_owned()), options.encoding)?, option)
+        {
+            outside.extend(programs::from_disk(option)?.map(|program| (option.clone(), program)));
+        }
     }
-    outside.dedup();
     if outside.is_empty() && !path.is_dir() {
         return File::open(path).map_err(|error| unreadable(path.display(), error));
     }
     let (source, entries) = list_raw(input)?;
     let size = |entry: &Entry| if let Entry::File(content) = entry { content.size } else { 0 };
-    let total = entries.iter().fold(0, |total, one| size(&one.entry).saturating_add(total + OVERHEAD_BYTES));
+    let total =
+        entries.iter().fold(0, |total, one| size(&one.entry).saturating_add(total).saturating_add(OVERHEAD_BYTES));
+    let outside_json = serde_json::to_vec(&outside).map_err(io::Error::from)?;
     // The service compresses the cases again, so doing it here too would double the time of an upload.
-    let is_compressed = total + (outside.len() * programs::SOURCE_BYTES_MAX) as u64 > bounds.packed_bytes;
+    let is_compressed = total.saturating_add(outside_json.len() as u64 + OVERHEAD_BYTES) > bounds.packed_bytes;
     let mut zip = Zip { writer: ZipArchiveWriter::new(BufWriter::new(tempfile::tempfile()?)), is_compressed, bounds };
-    for (name, file) in outside {
-        zip.add(name.as_bytes(), FILE, File::open(&file).map_err(|error| unreadable(&file, error))?)?;
-    }
+    zip.add(outside::FILE.as_bytes(), FILE, &outside_json[..])?;
     for one in entries {
         let content_of = |content| reader_of(source.as_ref(), &String::from_utf8_lossy(&one.name), content);
         match &one.entry {
@@ -52,6 +55,14 @@ pub fn zip_for_service(path: &Path, options: &UploadOptions, bounds: &Bounds) ->
         }
     }
     Ok(zip.writer.finish().map_err(io::Error::other)?.into_inner().map_err(io::Error::from)?)
+}
+
+/// Only the service knows which folder is the problem's, so any of them counts.
+fn is_among(tree: &Tree, option: &str) -> bool {
+    let name = split_folder(option).1;
+    let namesakes = tree.below("").filter(|path| split_folder(path).1.eq_ignore_ascii_case(name));
+    let ends = namesakes.flat_map(|path| path.match_indices('/').map(|(at, _)| &path[..=at]));
+    BTreeSet::from_iter(ends.chain([""])).into_iter().any(|folder| tree.within(folder).find(option).is_some())
 }
 
 struct Zip<'a> {
@@ -80,8 +91,8 @@ impl Zip<'_> {
         let limit = self.bounds.packed_bytes;
         if self.writer.stream_offset() > limit {
             refuse!(
-                "the files have more than {limit} bytes as a zip; leave out what judging doesn't need, or raise the \
-                 service's JUDGE_RELAY_UPLOAD_BYTES"
+                "the files have more than {limit} bytes as a zip; leave out what judging doesn't need, or raise \
+                 JUDGE_RELAY_UPLOAD_BYTES in the service, and --upload-bytes if you use it"
             );
         }
         Ok(())
@@ -96,5 +107,23 @@ fn copy(name: &[u8], mut content: impl Read, writer: &mut impl Write) -> Result<
             chunk if chunk.is_empty() => return Ok(()),
             chunk => writer.write_all(&chunk)?,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn a_name_that_the_problem_has_is_not_looked_for_elsewhere() -> Result<(), Error> {
+        let folder = tempfile::tempdir()?;
+        fs::create_dir_all(folder.path().join("sum/jury"))?;
+        fs::write(folder.path().join("sum/jury/check.cpp"), "")?;
+        let tree = Tree::open(Input::Local(folder.path().to_owned()), None)?;
+        assert!(["check.cpp", "jury/check.cpp", "./sum/jury/check.CPP"].iter().all(|option| is_among(&tree, option)));
+        assert!(!["other.cpp", "../check.cpp", "/home/check.cpp"].iter().any(|option| is_among(&tree, option)));
+        Ok(())
     }
 }

@@ -392,9 +392,11 @@ async fn every_read_shows_each_caller_only_what_the_manual_allows() {
     for route in routes().filter(|route| route.is_plain() && route.method == "GET") {
         rows(&database, "update instances set heartbeat_at = clock_timestamp()").await;
         rows(&database, "update controller_reports set polled_at = clock_timestamp()").await;
+        // The problem's open submissions keep it from being deleted.
+        let allowed = if route.path.ends_with("/deletion") { 409 } else { 200 };
         for (path, caller) in route.addresses(id).iter().flat_map(|path| CALLERS.map(|caller| (path, caller))) {
             let answer = caller.call(&scene, "GET", path, &Value::Null).await;
-            assert_eq!(answer.status, caller.refusal(route).unwrap_or(200), "{path} {caller:?}: {answer:?}");
+            assert_eq!(answer.status, caller.refusal(route).unwrap_or(allowed), "{path} {caller:?}: {answer:?}");
             caller.assert_content(route, &answer.text);
             let marks =
                 [DATA, SOURCE, TENANT_ERROR, SERVICE_ERROR].into_iter().filter(|mark| answer.text.contains(mark));

@@ -104,7 +104,7 @@ async fn a_refused_token_is_urgent_until_revoked() {
     let expired = notice(&scene.pool, "judge").await.unwrap();
     assert!(expired.urgent && expired.text.contains("client of judge"), "{expired:?}");
     assert!(expired.advice.contains("`judge-relay tokens revoke 'client of judge' --tenant judge`"), "{expired:?}");
-    assert!(expired.advice.contains("Only someone with access to the database"), "{expired:?}");
+    assert!(expired.advice.contains("you need access to the database"), "{expired:?}");
     rows(&database, "update api_tokens set revoked_at = now()").await;
     assert_eq!(notice(&scene.pool, "judge").await, None);
 }

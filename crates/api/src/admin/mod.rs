@@ -38,7 +38,7 @@ use super::call::{Call, Right};
 use super::error::ApiError;
 
 /// A command over a selection would succeed without any effect on a misspelt tenant.
-async fn known_tenant(call: &Call<impl Right>) -> Result<(), ApiError> {
+pub(crate) async fn known_tenant(call: &Call<impl Right>) -> Result<(), ApiError> {
     let Call { api, caller, .. } = call;
     let is_named = caller.is_environment_admin && caller.tenant != api.admin_tenant;
     if is_named && !api.store(known_tenants::exists(&api.pool, &caller.tenant)).await? {

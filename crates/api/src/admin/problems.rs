@@ -113,6 +113,9 @@ query! {
         skip_trial: Option<bool> = boolean(),
         /// How long to wait for the trial, up to 3600. The default is 45, or 540 with `verify`.
         timeout_seconds: Option<u16> = number(0, Demands::TIMEOUT_SECONDS_MAX),
+        /// The number of the version that the upload replaces, or 0 for a new problem. If another version has become
+        /// current and its content differs, the upload is rejected. This keeps a retry from undoing a newer upload.
+        previous_version: Option<i32> = integer(),
     }
 }
 
@@ -128,7 +131,7 @@ query! {
         (status = 201, description = "A new version was created and is now the current one", body = UploadedProblem),
         (status = 408, description = "The request body stalled for too long"),
         (status = 409,
-         description = "The problem changed during the trial, `verify` needs a judge that isn't running, or the \
+         description = "The problem changed in the meantime, `verify` needs a judge that isn't running, or the \
              replica can't write temporary files"),
         (status = 413, description = "The zip is larger than `JUDGE_RELAY_UPLOAD_BYTES`"),
         (status = 415, description = "The request has a `Content-Encoding` header"),
@@ -155,6 +158,7 @@ pub async fn upload(
         };
         let upload = Upload::begin(session.tenant, &id, options)?
             .demand(demands)
+            .after(mode.previous_version)
             .keep_options(mode.keep_options != Some(false))
             .dry_run(mode.dry_run == Some(true));
         let slot = call.api.uploads.take(call.tenant()).ok_or(ApiError::TooManyUploads)?;

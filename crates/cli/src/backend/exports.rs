@@ -27,7 +27,7 @@ impl Backend<'_> {
             Backend::Database(session) => Export::begin(session, filter, extent).await?.into_file(session).await,
             Backend::Service(service) => {
                 let request = filtered("/v1/admin/sources.zip", filter);
-                Ok(service.download(request.query("all", &(extent == Extent::All).to_string())).await?.0)
+                service.download(request.query("all", &(extent == Extent::All).to_string())).await
             }
         }
     }

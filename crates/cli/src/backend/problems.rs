@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::future::pending;
 use std::path::PathBuf;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use judge_relay_operations::common::api_client::{Method, Request, segment};
 use judge_relay_operations::common::fields::id_problem;
@@ -11,8 +11,10 @@ use judge_relay_operations::problems::cases::{self, ProblemCase};
 use judge_relay_operations::problems::download;
 use judge_relay_operations::problems::manage::{self, DeletedProblem, DeletionPreview, SetLimits};
 use judge_relay_operations::problems::report::{self, ProblemList, ProblemReport};
-use judge_relay_operations::problems::upload::{Input, STOPPED, Upload, UploadedProblem};
-use judge_relay_operations::problems::verify::{self, Demands, StartVerification, StoppedVerifications, Verification};
+use judge_relay_operations::problems::upload::{Input, STOPPED, Upload, UploadedProblem, overtaken};
+use judge_relay_operations::problems::verify::{
+    self, StartVerification, StoppedVerifications, Verification, ended_early,
+};
 use judge_relay_operations::{OperationError, Outcome};
 use tokio::time::sleep;
 use uuid::Uuid;
@@ -22,6 +24,8 @@ use crate::service::{PAUSE, Service};
 
 /// Problems that are read at once.
 const PAGE: i64 = 200;
+/// How long one request waits for a verification. Some gateways end a request after 15 seconds.
+const VERIFY_WAIT: Duration = Duration::from_secs(10);
 /// The default of `JUDGE_RELAY_UPLOAD_BYTES`.
 const USUAL_BYTES: u64 = 256 << 20;
 
@@ -63,7 +67,7 @@ impl Backend<'_> {
             }
             Backend::Service(service) => {
                 let request = request(Method::GET, id, "/zip")?.query("version", &version.to_string());
-                Ok(service.download(request).await?.0)
+                service.download(request).await
             }
         }
     }
@@ -80,8 +84,18 @@ impl Backend<'_> {
                 upload.finish(session, Input::Local(path), bytes_max.unwrap_or(USUAL_BYTES), (), pending()).await
             }
             Backend::Service(service) => {
+                let previous = match self.problem(&upload.problem_id, None).await {
+                    Err(OperationError::NotFound(_)) => 0,
+                    found => found?.shown.version,
+                };
                 let zip = upload.pack(path, service.upload_bytes().min(bytes_max.unwrap_or(u64::MAX))).await?;
-                send(service, &upload, zip).await
+                let mut uploaded = send(service, &upload, previous, zip).await?;
+                // A try whose response was lost has added the version.
+                if !uploaded.changed && uploaded.current.version != previous {
+                    uploaded.changed = true;
+                    uploaded.changes = self.problem(&upload.problem_id, Some(uploaded.current.version)).await?.changes;
+                }
+                Ok(uploaded)
             }
         }
     }
@@ -161,10 +175,11 @@ fn request(method: Method, id: &str, rest: &str) -> Outcome<Request> {
     }
 }
 
-/// Repeating an upload resumes its trial. That's how it outlasts a replica, and a proxy's time limit.
-async fn send(service: &Service, upload: &Upload, zip: File) -> Outcome<UploadedProblem> {
+/// If the service stops waiting for the trial, this polls it instead, and then resends the upload to conclude it.
+async fn send(service: &Service, upload: &Upload, previous: i32, zip: File) -> Outcome<UploadedProblem> {
     let Upload { problem_id, options, keeps_options, is_dry_run, demands, .. } = upload;
-    let mut put = request(Method::PUT, problem_id, "")?.file(zip).repeatable();
+    let mut put =
+        request(Method::PUT, problem_id, "")?.query("previous_version", &previous.to_string()).file(zip).repeatable();
     for (name, value) in options.given() {
         put = put.query(&name, &value.as_str().map_or_else(|| value.to_string(), str::to_owned));
     }
@@ -175,12 +190,25 @@ async fn send(service: &Service, upload: &Upload, zip: File) -> Outcome<Uploaded
     let mut left = demands.timeout();
     loop {
         // At the end of its wait, a mere trial may let the upload through, so that wait stays in one piece.
-        let wait = if demands.verifies { left.min(Demands::REQUEST_TIMEOUT) } else { left };
+        let wait = if demands.verifies { left.min(VERIFY_WAIT) } else { left };
         let sent_at = Instant::now();
-        match service.json(put.clone().query("timeout_seconds", &wait.as_secs().to_string())).await {
-            Err(OperationError::TrialUnfinished(why)) if why == STOPPED => sleep(PAUSE).await,
-            Err(OperationError::TrialUnfinished(_)) if wait < left && sent_at.elapsed() >= wait => {}
+        let id = match service.json(put.clone().query("timeout_seconds", &wait.as_secs().to_string())).await {
+            Err(OperationError::TrialUnfinished(why, id))
+                if why == STOPPED || wait < left && sent_at.elapsed() >= wait =>
+            {
+                id
+            }
             ended => return ended,
+        };
+        loop {
+            sleep(PAUSE).await;
+            match Backend::Service(service).verification(id).await {
+                Err(OperationError::NotFound(_)) => return Err(overtaken()),
+                Err(error) => return Err(error),
+                Ok(Verification { failure: Some(why), .. }) => return Err(OperationError::NotNow(ended_early(&why))),
+                Ok(verification) if verification.finished || sent_at.elapsed() >= left => break,
+                Ok(_) => {}
+            }
         }
         left = left.saturating_sub(sent_at.elapsed());
     }

@@ -113,6 +113,7 @@ impl Backend<'_> {
     pub(crate) async fn judgings(self, id: Uuid) -> Outcome<Vec<Judging>> {
         match self {
             Backend::Database(session) => judgings::list(session, id).await,
+            Backend::Service(service) if !service.may_inspect() => Ok(Vec::new()),
             Backend::Service(service) => items(service, part(id, "judgings")).await,
         }
     }
@@ -120,6 +121,7 @@ impl Backend<'_> {
     pub(crate) async fn webhooks_of(self, id: Uuid) -> Outcome<Vec<SubmissionWebhook>> {
         match self {
             Backend::Database(session) => Ok(deliveries::of_submission(session.pool, session.tenant, id).await?),
+            Backend::Service(service) if !service.may_inspect() => Ok(Vec::new()),
             Backend::Service(service) => items(service, part(id, "webhooks")).await,
         }
     }

@@ -9,6 +9,7 @@ use judge_relay_operations::operator::caller::VERSION;
 use judge_relay_operations::{InvalidField, OperationError};
 use judge_relay_protocol::link::ERROR_TYPE_PREFIX;
 use serde::Deserialize;
+use uuid::Uuid;
 
 pub(super) enum Failure {
     /// The operation's own error.
@@ -32,6 +33,8 @@ struct ProblemDetails {
     detail: String,
     missing: Option<String>,
     reason: Option<String>,
+    #[serde(default)]
+    verification_id: Uuid,
     #[serde(default)]
     problems: Vec<InvalidField>,
 }
@@ -57,14 +60,14 @@ impl Failure {
         let Some(problem) = problem.filter(|problem| problem.kind.starts_with(ERROR_TYPE_PREFIX)) else {
             return Failure::of_stranger(head);
         };
-        let ProblemDetails { kind, title, detail, missing, reason, problems } = problem;
+        let ProblemDetails { kind, title, detail, missing, reason, verification_id, problems } = problem;
         match (kind.trim_start_matches(ERROR_TYPE_PREFIX), missing, reason) {
             // An operation's kinds of things are constants, and a command is short-lived.
             (_, Some(what), _) => Failure::Refused(OperationError::NotFound(what.leak())),
             (_, _, Some(reason)) => Failure::Refused(OperationError::NotNow(reason)),
             ("invalid-request", ..) => Failure::Refused(OperationError::Invalid(problems)),
             ("too-many-runs", ..) => Failure::Refused(OperationError::TooManyRuns),
-            ("trial-unfinished", ..) => Failure::Refused(OperationError::TrialUnfinished(detail)),
+            ("trial-unfinished", ..) => Failure::Refused(OperationError::TrialUnfinished(detail, verification_id)),
             ("forbidden", ..) => Failure::Forbidden(detail),
             ("unauthenticated", ..) => Failure::Lasting(format!(
                 "the token in {TOKEN_VARIABLE} has expired, was revoked, or doesn't belong to this service. Check it, \

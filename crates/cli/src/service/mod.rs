@@ -4,19 +4,21 @@ pub mod address;
 mod failure;
 pub(crate) mod pages;
 
+use std::cell::Cell;
 use std::fs::File;
 use std::io::{Seek, Write};
 use std::time::Duration;
 
 use http_body_util::BodyExt;
+use hyper::Response;
 use hyper::body::Incoming;
 use hyper::header::CONTENT_TYPE;
-use hyper::{HeaderMap, Response};
 use judge_relay_config::URL_VARIABLE;
 use judge_relay_http_client::{ExchangeError, read_whole, root_cause};
 use judge_relay_operations::common::api_client::{Answer, ApiClient, Method, Request, is_loopback};
 use judge_relay_operations::common::retry::OUTAGE_MAX;
 use judge_relay_operations::operator::caller::CallerReport;
+use judge_relay_operations::operator::tokens::Role;
 use judge_relay_operations::{OperationError, Outcome};
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep, timeout};
@@ -32,6 +34,7 @@ const READ_LIMIT: Duration = Duration::from_secs(90);
 /// How long an action or an export may take. The service allows an upload an hour to arrive, and an hour for its trial.
 const WORK_LIMIT: Duration = Duration::from_hours(2);
 pub(crate) const PAUSE: Duration = Duration::from_millis(500);
+const DOWNLOAD_RESTARTS_MAX: u32 = 2;
 const ANSWER_BYTES_MAX: usize = 1 << 30;
 const ERROR_BYTES_MAX: usize = 8 << 20;
 
@@ -68,6 +71,11 @@ impl Service {
         self.caller.as_ref().map_or("", |caller| &caller.tenant)
     }
 
+    /// Whether the token may see the operators' lists.
+    pub(crate) fn may_inspect(&self) -> bool {
+        self.caller.as_ref().is_some_and(|caller| caller.role != Role::Client.as_str())
+    }
+
     pub(crate) fn upload_bytes(&self) -> u64 {
         self.caller.as_ref().map_or(0, |caller| caller.upload_bytes)
     }
@@ -95,8 +103,16 @@ impl Service {
     }
 
     /// Receives a successful response into a temporary file, so that a repeated request leaves nothing twice.
-    pub(crate) async fn download(&self, request: Request) -> Outcome<(File, HeaderMap)> {
-        self.exchange(request, WORK_LIMIT, receive_file).await
+    pub(crate) async fn download(&self, request: Request) -> Outcome<File> {
+        let tries = Cell::new(0);
+        // A replica whose export fails halfway can only close the connection, and would do so every time.
+        let receive = async |response| match (receive_file(response).await, tries.replace(tries.get() + 1)) {
+            (Err(Failure::Passing(why)), DOWNLOAD_RESTARTS_MAX..) => {
+                Err(Failure::Lasting(format!("{why} The download keeps breaking off. The service's log may say why.")))
+            }
+            (received, _) => received,
+        };
+        self.exchange(request, WORK_LIMIT, receive).await
     }
 
     async fn exchange<T>(
@@ -158,14 +174,14 @@ impl Service {
     }
 }
 
-async fn receive_file(response: Response<Incoming>) -> Result<(File, HeaderMap), Failure> {
+async fn receive_file(response: Response<Incoming>) -> Result<File, Failure> {
     let unwritable = |error| Failure::Lasting(format!("can't write a temporary file: {error}. Check TMPDIR."));
-    let (head, mut body) = response.into_parts();
+    let mut body = response.into_body();
     let mut file = tempfile::tempfile().map_err(unwritable)?;
     while let Some(frame) = timeout(READ_LIMIT, body.frame()).await.map_err(|_| ExchangeError::TimedOut(READ_LIMIT))? {
         let frame = frame.map_err(|error| ExchangeError::Broken(root_cause(&error).to_string()))?;
         file.write_all(&frame.into_data().unwrap_or_default()).map_err(unwritable)?;
     }
     file.rewind().map_err(unwritable)?;
-    Ok((file, head.headers))
+    Ok(file)
 }

@@ -40,7 +40,7 @@ wording! {
     SlotsAdvice "评测能力不足。请查看在途数量、上限和权重，或增加槽位或沙箱。"
     TransfersAdvice "槽位大部分时间在等待测试数据和输出的传输，增加槽位无济于事。请检查评测机的网络和 CPU 以及提供下载的服务器，并确认缓存能容纳所有在用的测试数据。"
     OwnPartAdvice "此组件由 `judge-relay up` 自行运行，其日志会说明问题所在。如果故障持续，请重启 `up`。"
-    NeedsDatabase "只有能访问数据库的人才能通过命令行执行此操作。"
+    NeedsDatabase "要在命令行中执行此操作，你需要有数据库的访问权限。"
     NotReadyYet "尚未就绪：{}"
     MigrationStopsService "提交被拒绝：没有就绪的副本，且迁移 {} 正在等待另一个事务"
     CauseOverloaded "副本过载"

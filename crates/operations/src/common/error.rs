@@ -32,8 +32,9 @@ pub enum OperationError {
     OutlivesCaller(DateTime<Utc>),
     /// The tenant or the user has as many unfinished runs as are allowed.
     TooManyRuns,
-    /// An upload's trial hasn't finished in time, and repeating the upload resumes it. The text says so.
-    TrialUnfinished(String),
+    /// An upload's trial hasn't finished in time, and repeating the upload resumes it. The text says so, and the ID is
+    /// its verification's.
+    TrialUnfinished(String, Uuid),
     /// A command has called the service instead of the operation, and got no result. The text says why.
     Service(String),
     Store(StoreError),

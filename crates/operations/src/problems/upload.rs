@@ -50,13 +50,13 @@ pub const STOPPED: &str =
 
 /// An upload that has passed the checks which need no files.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Upload {
     pub problem_id: String,
     pub options: UploadOptions,
     pub keeps_options: bool,
     pub is_dry_run: bool,
     pub demands: Demands,
+    previous_version: Option<i32>,
 }
 
 /// The result of an upload.
@@ -130,7 +130,14 @@ impl Upload {
         }
         judge_relay_package::check_values(&options).map_err(unreadable)?;
         let problem_id = problem_id.to_owned();
-        Ok(Upload { problem_id, options, keeps_options: true, is_dry_run: false, demands: Demands::default() })
+        Ok(Upload {
+            problem_id,
+            options,
+            keeps_options: true,
+            is_dry_run: false,
+            demands: Demands::default(),
+            previous_version: None,
+        })
     }
 
     /// By default, the current version's options apply unless the upload gives others.
@@ -141,6 +148,11 @@ impl Upload {
     /// By default, changed programs are tried, and no solution is judged.
     pub fn demand(self, demands: Demands) -> Upload {
         Upload { demands, ..self }
+    }
+
+    /// With a number, the upload only replaces that version, so that a resent one can't undo somebody else's.
+    pub fn after(self, previous_version: Option<i32>) -> Upload {
+        Upload { previous_version, ..self }
     }
 
     /// A dry run reads the files and gives the same answer, but stores and tries nothing.
@@ -167,7 +179,7 @@ impl Upload {
         slot: impl Send + 'static,
         stop: impl Future<Output = ()>,
     ) -> Outcome<UploadedProblem> {
-        let Upload { problem_id, options, keeps_options, is_dry_run, demands } = self;
+        let Upload { problem_id, options, keeps_options, is_dry_run, demands, previous_version } = self;
         let bounds = bounds(bytes_max);
         let support = Support::read(session).await?;
         let previous = report::current(session, &problem_id).await?;
@@ -178,6 +190,11 @@ impl Upload {
             on_thread(move || Ok((judge_relay_package::read(input, &options, &bounds, &destination), slot))).await?;
         let package = Arc::new(package.map_err(unreadable)?);
         let definition = &package.definition.clone();
+        let is_stored = previous.as_ref().is_some_and(|current| current.has_content(definition, &package.details));
+        let current_number = previous.as_ref().map_or(0, |current| current.number);
+        if !is_stored && previous_version.is_some_and(|number| number != current_number) {
+            return Err(overtaken());
+        }
         let kept_options = package.kept.given().iter().map(|(name, value)| option_text(name, value)).collect();
         let mut warnings: Vec<String> =
             package.warnings.iter().map(|warning| with_full_command(warning, &problem_id, session.tenant)).collect();
@@ -186,8 +203,7 @@ impl Upload {
         warnings.extend(support::unknown_languages(session, definition).await?);
         let mut changes = Vec::new();
         let mut changed_files = Vec::new();
-        if let Some(previous) = previous.as_ref().filter(|previous| !previous.has_content(definition, &package.details))
-        {
+        if let Some(previous) = previous.as_ref().filter(|_| !is_stored) {
             changes = difference::of_upload(session, previous, &package).await?;
             if is_dry_run {
                 let old = (&previous.definition, TestData::open(session, previous).await?);
@@ -299,7 +315,7 @@ async fn add_after_trial(
     // From here on, another upload would withdraw the candidate.
     let is_first = report::current(session, new.problem_id).await?.is_none();
     let verification = tokio::select! {
-        () = stop => return Err(OperationError::TrialUnfinished(STOPPED.to_owned())),
+        () = stop => return Err(OperationError::TrialUnfinished(STOPPED.to_owned(), id)),
         ended = candidate::wait(session, id, demands) => ended?,
     };
     let (addition, findings) = candidate::conclude(session, verification, new, is_first).await?;
@@ -320,7 +336,7 @@ fn added(addition: Addition) -> Outcome<(Version, bool)> {
     }
 }
 
-pub(super) fn overtaken() -> OperationError {
+pub fn overtaken() -> OperationError {
     OperationError::NotNow("the problem was changed in the meantime; look at it and try again".to_owned())
 }
 

@@ -19,11 +19,11 @@ use std::rc::Rc;
 
 use flate2::read::DeflateDecoder;
 use judge_relay_judging::encoding::Encoding;
-use judge_relay_judging::problem::FileHash;
 use rawzip::{CompressionMethod, FileReader, ZipArchive};
 use unicode_normalization::UnicodeNormalization;
 
 use self::listing::{Content, Entry, FileLocation, Listing};
+use crate::outside::{self, Programs};
 use crate::source_text::SourceText;
 use crate::{Error, Input, refuse};
 
@@ -31,9 +31,6 @@ use crate::{Error, Input, refuse};
 const ENTRIES_MAX: usize = 20_000;
 const PATH_BYTES_MAX: usize = 400;
 const HEAD_BYTES: u64 = 16 << 10;
-
-/// The hidden folder of a zip that has the checker or interactor from elsewhere on the uploader's machine.
-const OUTSIDE: &str = ".outside/";
 
 /// A path that is not listed, and reads as an empty file.
 pub const EMPTY_FILE: &str = "/dev/null";
@@ -44,14 +41,14 @@ pub const PACKAGE_FILES: [&str; 2] = ["problem.yaml", "domjudge-problem.ini"];
 pub struct Tree {
     zip: Option<Rc<ZipArchive<FileReader>>>,
     files: BTreeMap<String, Content>,
-    /// The files below [`OUTSIDE`].
-    outside: Rc<BTreeMap<String, Content>>,
     /// The extensions that were not in lower case, by the path with [`Tree::top`].
     extensions: Rc<BTreeMap<String, String>>,
     /// The folders above the problem, each with its `/`.
     pub top: String,
     /// Whether options may name other files of this machine.
     pub is_local: bool,
+    /// The programs from elsewhere that came with the zip.
+    pub outside: Rc<Programs>,
     /// The encoding of the names and texts that aren't UTF-8.
     pub encoding: Option<Encoding>,
 }
@@ -60,31 +57,22 @@ impl Tree {
     pub fn open(input: Input, encoding: Option<Encoding>) -> Result<Tree, Error> {
         let is_local = matches!(input, Input::Local(_));
         let listing = listing::list(input, encoding)?;
-        let outside = listing.entries.iter().filter_map(|(name, entry)| match entry {
-            Entry::File(content) if name.starts_with(OUTSIDE) => {
-                Some((with_plain_extension(&name.nfc().collect::<String>()), content.clone()))
-            }
-            _ => None,
-        });
-        Ok(Tree { is_local, outside: Rc::new(outside.collect()), ..Tree::of(listing, encoding)? })
-    }
-
-    /// The files that came along for the program that an option names, and the path of its source among them.
-    pub fn outside(&self, option: &str) -> Option<(Tree, String)> {
-        let files = self.with_files(BTreeMap::clone(&self.outside)).within(&outside_folder(option));
-        let name = with_plain_extension(&split_folder(option).1.nfc().collect::<String>());
-        let source = files.below("").find(|path| split_folder(path).1 == name)?.to_owned();
-        Some((files, source))
+        let sent = listing.entries.iter().find(|(name, _)| name == outside::FILE).cloned();
+        let mut tree = Tree { is_local, ..Tree::of(listing, encoding)? };
+        if let Some((name, Entry::File(content))) = sent {
+            tree.outside = Rc::new(outside::parse(&tree.bytes(&name, &content, outside::BYTES_MAX)?)?);
+        }
+        Ok(tree)
     }
 
     pub fn of(Listing { zip, entries, .. }: Listing, encoding: Option<Encoding>) -> Result<Tree, Error> {
         let mut tree = Tree {
             zip: zip.map(Rc::new),
             files: BTreeMap::new(),
-            outside: Rc::default(),
             extensions: Rc::default(),
             top: String::new(),
             is_local: false,
+            outside: Rc::default(),
             encoding,
         };
         let (mut files, mut links) = (BTreeMap::new(), BTreeMap::new());
@@ -148,10 +136,10 @@ impl Tree {
         Tree {
             zip: self.zip.clone(),
             files,
-            outside: Rc::clone(&self.outside),
             extensions: Rc::clone(&self.extensions),
             top: self.top.clone(),
             is_local: self.is_local,
+            outside: Rc::clone(&self.outside),
             encoding: self.encoding,
         }
     }
@@ -308,11 +296,6 @@ pub fn reader_of<'a>(
         }
         (FileLocation::Zip { .. }, None) => Err(unreadable(path, "its zip is missing")),
     }
-}
-
-/// Where a zip has the files of the program that an option names.
-pub fn outside_folder(option: &str) -> String {
-    format!("{OUTSIDE}{:.16}/", FileHash::of(option.as_bytes()).to_string())
 }
 
 pub fn unreadable(path: impl Display, why: impl Display) -> Error {

@@ -91,7 +91,7 @@ impl Twins {
     pub(super) async fn assert_same_effects(&self) {
         for sql in [
             "select external_id, state, generation, verdict, lane, excluded_at is null, exclusion_reason
-             from submissions where external_id is not null order by 1, 2, 3",
+             from submissions where external_id is not null order by 1, 2, 3, 4, 5, 6, 7",
             "select action, outcome, details::jsonb -> 'reason' from operator_actions order by id",
         ] {
             assert_eq!(self.sites[1].database.rows(sql).await, self.sites[0].database.rows(sql).await);

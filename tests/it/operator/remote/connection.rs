@@ -174,6 +174,7 @@ async fn the_token_decides_the_tenant_the_rights_and_the_name() {
     assert_eq!(remote_as(&site, setter, &of_school).await.code, 0);
     assert_eq!(remote(&site, &of_school).await.code, 0);
     assert_fails(&remote(&site, &of_school[..3]).await, 1, "there is no problem sum");
+    assert_fails(&remote(&site, &["problems", "list", "--tenant", "schol"]).await, 1, "--tenant must be a tenant that");
     let viewer = token_of(&site, "viewer").await;
     assert_fails(&remote_as(&site, &viewer, &of_school).await, 1, "doesn't belong to the tenant \"school\"");
     assert_fails(&remote_as(&site, &viewer, &upload).await, 1, "one of these roles: operator, admin");

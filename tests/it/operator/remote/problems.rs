@@ -11,8 +11,10 @@ use tempfile::TempDir;
 
 use super::{Said, Site, local, remote, same, with_token};
 use crate::harness::app::TestApp;
-use crate::harness::database::until;
+use crate::harness::database::{connect, until};
 use crate::harness::problems::{upload_pairs, zip_of_pairs};
+use crate::harness::proxy::Proxy;
+use crate::harness::wait::until_contains;
 
 fn folder_of(files: &[(&str, &str)]) -> TempDir {
     let folder = tempfile::tempdir().unwrap();
@@ -100,10 +102,11 @@ async fn the_service_reads_the_same_problem_from_files_as_they_lie_on_a_disk() {
         ("a/1.IN", "1\n"),
         ("a/1.out", "2\n"),
         ("a/.git/HEAD", "private"),
-        ("jury/check.cpp", "#include \"../lib/same.h\"\nint main() { return same(); }\n"),
-        ("lib/same.h", "#include \"zero.h\"\nint same() { return ZERO; }\n"),
+        ("jury/check.cpp", "#include \"linked/same.h\"\n#include \"../lib/zero.h\"\nint main() { return same(); }\n"),
+        ("lib/same.h", "#include \"../lib/zero.h\"\nint same() { return ZERO; }\n"),
         ("lib/zero.h", "#define ZERO 0\n"),
     ]);
+    std::os::unix::fs::symlink("../lib", folder.path().join("jury/linked")).unwrap();
     let cases = folder.path().join("a");
     for extension in ["in", "out"] {
         // 样 in GBK.
@@ -142,7 +145,7 @@ async fn a_verification_ends_in_the_same_way_even_if_the_replica_restarts() {
     let verify = ["problems", "verify", "p", "--json"];
     for (arguments, passed) in [(&upload[..], "verified"), (&verify, "passed")] {
         // No submission can get its verdict until this is released.
-        let gate = crate::harness::database::connect(site.database_url()).await;
+        let gate = connect(site.database_url()).await;
         gate.batch_execute("begin; lock table judge_attempts in share mode").await.unwrap();
         let mut command = with_token(&site.base, ADMIN_TOKEN, arguments);
         let restart = async {
@@ -163,4 +166,65 @@ async fn a_verification_ends_in_the_same_way_even_if_the_replica_restarts() {
     fs::write(folder.path().join("submissions/accepted/a.py"), "print(3)\n").unwrap();
     let rejected = change(&site, "upload", &[path, "--verify", "--time-limit-ms", "9000"]).await;
     assert!(rejected.code == 1 && rejected.stderr.contains("wrong_answer"), "{rejected:?}");
+}
+
+#[actix::test]
+async fn a_resent_upload_reports_its_version_and_never_replaces_a_newer_one() {
+    let site = TestApp::builder().serve().await;
+    let proxy = Proxy::before(site.base.trim_start_matches("http://").parse().unwrap()).await;
+    let gate = connect(site.database_url()).await;
+    for (id, is_overtaken) in [("alone", false), ("overtaken", true)] {
+        upload_pairs(&site.database.pool, "default", id, &[("1\n", "1\n")]).await;
+        let folder = folder_of(&[("1.in", "1\n"), ("1.out", id)]);
+        let words = ["problems", "upload", id, &path_in(&folder, ""), "--json"];
+        let mut command = with_token(&format!("http://{}", proxy.address()), ADMIN_TOKEN, &words);
+        gate.batch_execute("begin; lock table problem_file_chunks in share mode").await.unwrap();
+        let lose_the_response = async {
+            let waiting =
+                "select count(*) from pg_locks where not granted and relation = 'problem_file_chunks'::regclass
+                           and database = (select oid from pg_database where datname = current_database())";
+            until(&site.database.client, &format!("select ({waiting}) > 0"), "t").await;
+            proxy.swallow_answers();
+            gate.batch_execute("rollback").await.unwrap();
+            let newest = format!("select max(number) from problem_versions where problem_id = '{id}'");
+            until(&site.database.client, &newest, "2").await;
+            if is_overtaken {
+                upload_pairs(&site.database.pool, "default", id, &[("1\n", "3\n")]).await;
+            }
+            proxy.cut();
+            proxy.restore();
+        };
+        let (said, ()) = tokio::join!(Said::by(&mut command), lose_the_response);
+        let uploaded = said.json();
+        if is_overtaken {
+            assert!(said.code == 1 && uploaded["refused"].to_string().contains("in the meantime"), "{said:?}");
+        } else {
+            let reported = json!([uploaded["version"], uploaded["changed"], uploaded["changes"][0]["subject"]]);
+            assert_eq!(reported, json!([2, true, "answer"]), "{said:?}");
+        }
+    }
+}
+
+#[actix::test]
+async fn a_long_verification_is_polled_until_it_is_stopped_or_overtaken() {
+    let site = TestApp::builder().judger("python").serve().await;
+    let gate = connect(site.database_url()).await;
+    let folder = folder_of(&[("1.in", "1\n"), ("1.out", "2\n"), ("submissions/accepted/a.py", "print(2)\n")]);
+    let path = &*path_in(&folder, "");
+    gate.batch_execute("begin; lock table judge_attempts in share mode").await.unwrap();
+    let interrupted = async |id: &str, interruption: &[&str]| {
+        upload_pairs(&site.database.pool, "default", id, &[("1\n", "1\n")]).await;
+        let interrupt = async {
+            let polls = r#"route="/v1/admin/verifications/{id}""#;
+            until_contains(polls, async || site.get("/metrics", ADMIN_TOKEN).await.text).await;
+            assert_eq!(local(&site, interruption).await.code, 0);
+        };
+        let upload = ["problems", "upload", id, path, "--verify"];
+        tokio::join!(remote(&site, &upload), interrupt).0
+    };
+    let stopped = interrupted("p", &["problems", "verify", "p", "--stop"]).await;
+    assert!(stopped.code == 1 && stopped.stderr.contains("ended early"), "{stopped:?}");
+    site.restart().await;
+    let overtaken = interrupted("q", &["problems", "set", "q", "--time-limit-ms", "500"]).await;
+    assert!(overtaken.code == 1 && overtaken.stderr.contains("in the meantime"), "{overtaken:?}");
 }

@@ -113,9 +113,9 @@ async fn a_waiting_upload_holds_no_slot_and_can_be_resumed() {
         assert_eq!(Arc::strong_count(&slot), 1);
     };
     let stopped = upload_with(&database, "second", PATIENT, Arc::clone(&slot), stop).await;
-    assert!(matches!(stopped, Err(OperationError::TrialUnfinished(_))), "{stopped:?}");
+    assert!(matches!(stopped, Err(OperationError::TrialUnfinished(..))), "{stopped:?}");
     let late = upload_with(&database, "second", 0, Arc::default(), pending()).await;
-    assert!(matches!(late, Err(OperationError::TrialUnfinished(_))), "{late:?}");
+    assert!(matches!(late, Err(OperationError::TrialUnfinished(..))), "{late:?}");
     database.execute(END_TRIAL).await;
     assert_eq!(database.row(VERSIONS).await, "1");
 

@@ -18,7 +18,7 @@ use crate::problems::support::is_judge_running;
 use crate::problems::upload::{invalid, overtaken};
 use crate::{OperationError, Outcome, Session};
 
-/// The usual wait for a trial without solutions.
+/// The usual wait for a trial without solutions. Many proxies end a silent request after a minute.
 const TRIAL_SECONDS: u16 = 45;
 /// The same with solutions. Our clients give up after ten minutes.
 const VERIFY_SECONDS: u16 = 540;
@@ -44,9 +44,6 @@ pub struct Demands {
 impl Demands {
     /// A verification doesn't last any longer.
     pub const TIMEOUT_SECONDS_MAX: u16 = DEFAULT_TIMEOUT_SECONDS as u16;
-
-    /// A command waits this long in one request. Many proxies end a silent request after a minute.
-    pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(TRIAL_SECONDS as u64);
 
     pub fn timeout(self) -> Duration {
         let usual = if self.verifies { VERIFY_SECONDS } else { TRIAL_SECONDS };
@@ -135,10 +132,13 @@ pub async fn conclude(
     let error = match decide(&verification, situation) {
         Decision::Postpone => {
             let reasons = verification.reason_for_wait.iter().flat_map(|reason| [" (", reason.as_str(), ")"]);
-            return Err(OperationError::TrialUnfinished(format!(
-                "the trial of this upload hasn't finished{}, so the problem is unchanged; repeat the upload to resume it",
-                String::from_iter(reasons)
-            )));
+            return Err(OperationError::TrialUnfinished(
+                format!(
+                    "the trial of this upload hasn't finished{}, so the problem is unchanged; repeat the upload to resume it",
+                    String::from_iter(reasons)
+                ),
+                verification.id,
+            ));
         }
         Decision::Promote => {
             let addition = session.store(candidates::promote(session.pool, verification.id, new)).await?;
@@ -161,7 +161,7 @@ fn decide(verification: &Verification, Situation { is_first, lacks_judge }: Situ
     if !faults.is_empty() {
         rejection(faults.clone())
     } else if let Some(why) = failure.as_ref().filter(|_| !passed) {
-        Decision::GiveUp(format!("the trial of this upload ended early, because {why}; upload it again"))
+        Decision::GiveUp(ended_early(why))
     } else if *checker_only {
         if *finished || is_first || lacks_judge { Decision::Promote } else { Decision::Postpone }
     } else if !has_model(verification) {
@@ -173,6 +173,11 @@ fn decide(verification: &Verification, Situation { is_first, lacks_judge }: Situ
     } else {
         rejection(failed_verification(verification))
     }
+}
+
+/// Why an upload fails whose verification has this failure.
+pub fn ended_early(failure: &str) -> String {
+    format!("the trial of this upload ended early, because {failure}; upload it again")
 }
 
 fn failed_verification(verification: &Verification) -> Vec<String> {

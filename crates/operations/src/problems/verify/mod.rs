@@ -20,7 +20,7 @@ use judge_relay_store::problems::verifications::{self, NewVerification, OPEN_MAX
 use judge_relay_store::problems::{self, Version, deletion};
 use uuid::Uuid;
 
-pub use self::candidate::Demands;
+pub use self::candidate::{Demands, ended_early};
 use self::plan::{Plan, Requester};
 pub use self::programs::CompileFailure;
 pub use self::report::{StoppedVerifications, Verification, WaitingSolution};

@@ -52,9 +52,8 @@ pub struct Verification {
     /// Why the problem's own programs would leave submissions without a verdict.
     #[serde(skip)]
     pub(super) faults: Vec<String>,
-    /// Why some of its programs had no chance to be judged.
-    #[serde(skip)]
-    pub(super) failure: Option<String>,
+    /// Why some of its programs had no chance to be judged, such as because it was stopped.
+    pub failure: Option<String>,
     /// Why none of its programs is being judged.
     #[serde(skip)]
     pub(super) reason_for_wait: Option<String>,

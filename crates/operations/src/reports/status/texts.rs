@@ -52,7 +52,7 @@ crate::common::phrase::texts! {
         whether the caches can hold all the test data in use."
     OwnPartAdvice "This component is run by `judge-relay up`, so check its log to see what's wrong. If the failure \
         continues, restart `up`."
-    NeedsDatabase "Only someone with access to the database can use the command line for this."
+    NeedsDatabase "To do this on the command line, you need access to the database."
     NotReadyYet "Not ready yet: {}"
     MigrationStopsService "Submissions are being rejected: no replica is ready, and migration {} is waiting for \
         another transaction"
