@@ -109,21 +109,3 @@ fn copy(name: &[u8], mut content: impl Read, writer: &mut impl Write) -> Result<
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use std::fs;
-
-    use super::*;
-
-    #[test]
-    fn a_name_that_the_problem_has_is_not_looked_for_elsewhere() -> Result<(), Error> {
-        let folder = tempfile::tempdir()?;
-        fs::create_dir_all(folder.path().join("sum/jury"))?;
-        fs::write(folder.path().join("sum/jury/check.cpp"), "")?;
-        let tree = Tree::open(Input::Local(folder.path().to_owned()), None)?;
-        assert!(["check.cpp", "jury/check.cpp", "./sum/jury/check.CPP"].iter().all(|option| is_among(&tree, option)));
-        assert!(!["other.cpp", "../check.cpp", "/home/check.cpp"].iter().any(|option| is_among(&tree, option)));
-        Ok(())
-    }
-}

@@ -2,10 +2,13 @@
 
 use std::ffi::OsStr;
 use std::fs;
+use std::io::{Read, Seek};
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
+use judge_relay_judging::problem::UploadOptions;
 use judge_relay_lab::variables::ADMIN_TOKEN;
+use judge_relay_package::{Bounds, zip_for_service};
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -138,7 +141,10 @@ async fn the_service_reads_the_same_problem_from_files_as_they_lie_on_a_disk() {
 #[actix::test]
 async fn a_verification_ends_in_the_same_way_even_if_the_replica_restarts() {
     let site = TestApp::builder().judger("python").serve().await;
-    assert!(same(&site, &["languages"]).await.stdout.contains("python"));
+    for words in [&["languages"][..], &["languages", "--json"]] {
+        let said = remote(&site, words).await.masked();
+        assert!(said.stdout.contains("python") && said == local(&site, words).await.masked(), "{said:?}");
+    }
     let folder = folder_of(&[("1.in", "1\n"), ("1.out", "2\n"), ("submissions/accepted/a.py", "print(2)\n")]);
     let path = &*path_in(&folder, "");
     let upload = ["problems", "upload", "p", path, "--verify", "--time-limit-ms", "9000", "--json"];
@@ -208,10 +214,9 @@ async fn a_resent_upload_reports_its_version_and_never_replaces_a_newer_one() {
 #[actix::test]
 async fn a_long_verification_is_polled_until_it_is_stopped_or_overtaken() {
     let site = TestApp::builder().judger("python").serve().await;
-    let gate = connect(site.database_url()).await;
-    let folder = folder_of(&[("1.in", "1\n"), ("1.out", "2\n"), ("submissions/accepted/a.py", "print(2)\n")]);
+    let endless = "import signal\nsignal.pause()\n";
+    let folder = folder_of(&[("1.in", "1\n"), ("1.out", "2\n"), ("submissions/accepted/a.py", endless)]);
     let path = &*path_in(&folder, "");
-    gate.batch_execute("begin; lock table judge_attempts in share mode").await.unwrap();
     let interrupted = async |id: &str, interruption: &[&str]| {
         upload_pairs(&site.database.pool, "default", id, &[("1\n", "1\n")]).await;
         let interrupt = async {
@@ -219,7 +224,7 @@ async fn a_long_verification_is_polled_until_it_is_stopped_or_overtaken() {
             until_contains(polls, async || site.get("/metrics", ADMIN_TOKEN).await.text).await;
             assert_eq!(local(&site, interruption).await.code, 0);
         };
-        let upload = ["problems", "upload", id, path, "--verify"];
+        let upload = ["problems", "upload", id, path, "--verify", "--time-limit-ms", "60000"];
         tokio::join!(remote(&site, &upload), interrupt).0
     };
     let stopped = interrupted("p", &["problems", "verify", "p", "--stop"]).await;
@@ -227,4 +232,17 @@ async fn a_long_verification_is_polled_until_it_is_stopped_or_overtaken() {
     site.restart().await;
     let overtaken = interrupted("q", &["problems", "set", "q", "--time-limit-ms", "500"]).await;
     assert!(overtaken.code == 1 && overtaken.stderr.contains("in the meantime"), "{overtaken:?}");
+}
+
+#[test]
+fn a_file_in_the_working_folder_is_only_sent_if_the_problem_has_none_of_that_name() {
+    let options = UploadOptions { checker: Some("src/main.rs".to_owned()), ..UploadOptions::default() };
+    let is_sent = |own_file| {
+        let folder = folder_of(&[(own_file, "")]);
+        let mut zip = Vec::new();
+        let mut file = zip_for_service(folder.path(), &options, &Bounds::default()).unwrap();
+        file.rewind().and_then(|()| file.read_to_end(&mut zip)).unwrap();
+        String::from_utf8_lossy(&zip).contains(r#""src/main.rs":"#)
+    };
+    assert_eq!(["src/main.rs", "sum/src/main.rs", "jury/main.rs"].map(is_sent), [false, false, true]);
 }

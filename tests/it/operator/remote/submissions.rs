@@ -113,6 +113,7 @@ async fn a_submission_is_shown_in_the_same_way_as_far_as_the_role_allows() {
     assert_refused(&same(&site, &["submissions", "show", "nothing"]).await, "has no submission");
     assert_refused(&same(&site, &["submissions", "show", &uuid::Uuid::nil().to_string()]).await, "no such submission");
 
+    assert!(remote_as(&site, "client", &["submissions", "show", &id]).await.stdout.contains("wrong_answer"));
     let viewed = remote_as(&site, "viewer", &["submissions", "show", &id, "--json"]).await;
     assert!(viewed.code == 0 && !viewed.stdout.contains(SECRET), "{viewed:?}");
     let webhook = &viewed.json()["webhooks"][0];
