@@ -13,7 +13,7 @@ use judge_relay_operations::problems::manage::{self, DeletedProblem, DeletionPre
 use judge_relay_operations::problems::report::{self, ProblemList, ProblemReport};
 use judge_relay_operations::problems::upload::{Input, STOPPED, Upload, UploadedProblem, overtaken};
 use judge_relay_operations::problems::verify::{
-    self, StartVerification, StoppedVerifications, Verification, ended_early,
+    self, StartVerification, StoppedVerifications, Verification, WAITS_FOR_LANE, ended_early,
 };
 use judge_relay_operations::{OperationError, Outcome};
 use tokio::time::sleep;
@@ -84,10 +84,7 @@ impl Backend<'_> {
                 upload.finish(session, Input::Local(path), bytes_max.unwrap_or(USUAL_BYTES), (), pending()).await
             }
             Backend::Service(service) => {
-                let previous = match self.problem(&upload.problem_id, None).await {
-                    Err(OperationError::NotFound(_)) => 0,
-                    found => found?.shown.version,
-                };
+                let previous = self.current_version(&upload.problem_id).await?;
                 let zip = upload.pack(path, service.upload_bytes().min(bytes_max.unwrap_or(u64::MAX))).await?;
                 let mut uploaded = send(service, &upload, previous, zip).await?;
                 // A try whose response was lost has added the version.
@@ -96,6 +93,18 @@ impl Backend<'_> {
                     uploaded.changes = self.problem(&upload.problem_id, Some(uploaded.current.version)).await?.changes;
                 }
                 Ok(uploaded)
+            }
+        }
+    }
+
+    /// It's 0 for a missing problem. Unlike a report, the list also works if an upload has to repair the test data.
+    async fn current_version(self, id: &str) -> Outcome<i32> {
+        let mut after = id.char_indices().skip(1).last().map(|(at, _)| id[..at].to_owned());
+        loop {
+            let ProblemList { items, next } = self.problems("", after.as_deref()).await?;
+            match items.into_iter().find(|one| *one.problem_id >= *id) {
+                None if next.is_some() => after = next,
+                found => return Ok(found.filter(|one| one.problem_id == id).map_or(0, |one| one.version)),
             }
         }
     }
@@ -207,6 +216,10 @@ async fn send(service: &Service, upload: &Upload, previous: i32, zip: File) -> O
                 Err(error) => return Err(error),
                 Ok(Verification { failure: Some(why), .. }) => return Err(OperationError::NotNow(ended_early(&why))),
                 Ok(verification) if verification.finished || sent_at.elapsed() >= left => break,
+                Ok(verification) if verification.warnings.iter().any(|warning| warning.starts_with(WAITS_FOR_LANE)) => {
+                    left = Duration::ZERO;
+                    break;
+                }
                 Ok(_) => {}
             }
         }

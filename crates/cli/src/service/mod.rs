@@ -124,7 +124,7 @@ impl Service {
         let request = request.query_if("tenant", self.asked_tenant.as_ref());
         let (limit, outage_max) =
             if self.caller.is_some() { (limit, OUTAGE_MAX) } else { (FIRST_LIMIT, FIRST_OUTAGE_MAX) };
-        let mut outage_began: Option<Instant> = None;
+        let mut outage = Duration::ZERO;
         loop {
             let sent_at = Instant::now();
             let why = match async { receive(self.open(&request, limit).await?).await }.await {
@@ -138,8 +138,9 @@ impl Service {
                 }
                 Err(Failure::Unsent(why) | Failure::Passing(why)) => why,
             };
-            let began = if self.caller.is_some() { Instant::now() } else { sent_at };
-            if outage_began.get_or_insert(began).elapsed() >= outage_max {
+            // A long transfer that breaks off was no outage until then.
+            outage += sent_at.elapsed().min(FIRST_LIMIT) + PAUSE;
+            if outage > outage_max {
                 return Err(self.failed(&why));
             }
             sleep(PAUSE).await;

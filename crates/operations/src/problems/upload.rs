@@ -218,7 +218,7 @@ impl Upload {
             problem_id: &problem_id,
             definition,
             details: &package.details.clone(),
-            based_on: None,
+            based_on: previous_version.map(|_| previous.as_ref().map_or(Uuid::nil(), |current| current.id)),
             tried_as: same_programs.map(|version| version.id),
             by: session.by,
         };

@@ -18,7 +18,8 @@ pub struct NewVersion<'a> {
     pub problem_id: &'a str,
     pub definition: &'a Definition,
     pub details: &'a Details,
-    /// The version that this one modifies, which must still be the current one.
+    /// The version that this one modifies, which must still be the current one. With the nil ID, the problem must
+    /// still be missing.
     pub based_on: Option<Uuid>,
     /// A version with the same programs, whose trial also counts for this one.
     pub tried_as: Option<Uuid>,
@@ -55,11 +56,11 @@ pub async fn add_version(pool: &Pool, new: NewVersion<'_>) -> StoreResult<Additi
 /// The caller holds the tenant's [`lock`].
 pub(super) async fn add_locked(connection: &mut AsyncPgConnection, new: NewVersion<'_>) -> StoreResult<Addition> {
     let number = match super::numbered(connection, new.tenant, new.problem_id, None).await? {
-        current if new.based_on.is_some() && current.as_ref().map(|one| one.id) != new.based_on => {
-            return Ok(Addition::Overtaken);
-        }
         Some(current) if current.has_content(new.definition, new.details) => {
             return record_options(connection, current, new.details).await.map(Addition::Unchanged);
+        }
+        current if new.based_on.is_some_and(|id| id != current.as_ref().map_or(Uuid::nil(), |one| one.id)) => {
+            return Ok(Addition::Overtaken);
         }
         Some(current) => current.number + 1,
         None => super::deletion::next_number(connection, new.tenant, new.problem_id).await?,

@@ -184,6 +184,7 @@ async fn lanes_do_the_same() {
 async fn dead_letters_are_read_and_dismissed() {
     let site = mixed_site().await;
     site.database.execute(r"update dead_letters set payload = '\x6869ff'").await;
+    until(&site.database.client, "select count(*) from submission_changes", "0").await;
     let letter = site.database.row("select id from dead_letters order by id desc limit 1").await;
     for (line, code, expected) in [
         ("list".to_owned(), 0, &*letter),

@@ -37,13 +37,16 @@ impl Said {
         serde_json::from_str(&self.stdout).unwrap_or_else(|error| panic!("{error}: {self:?}"))
     }
 
-    /// Without what differs between two runs of an action: IDs, times, the operator's name and the widths of columns.
+    /// Without what differs between two runs of an action: IDs, times, the operator's name, the widths of columns, and
+    /// the hint that a wait prints once it has taken long.
     fn masked(&self) -> Said {
         let varying =
             r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d{4}-\d\d-\d\dT[\d:.]+Z|command line|environment-admin";
         let (varying, padding) = (Regex::new(varying).unwrap(), Regex::new(" +").unwrap());
         let mask = |text| padding.replace_all(&varying.replace_all(text, "*"), " ").into_owned();
-        Said { stdout: mask(&self.stdout), stderr: mask(&self.stderr), code: self.code }
+        let hints = Regex::new(r"(?m)^.*( is held by | has not ended yet).*\n").unwrap();
+        let stderr = hints.replace_all(&self.stderr, "");
+        Said { stdout: mask(&self.stdout), stderr: mask(&stderr), code: self.code }
     }
 }
 

@@ -133,6 +133,10 @@ async fn the_service_reads_the_same_problem_from_files_as_they_lie_on_a_disk() {
     }
     is_unchanged(&cases).await;
 
+    site.database.execute("update problem_file_chunks set content = repeat('x', length(content))::bytea").await;
+    let said = remote(&site, &["problems", "upload", "p", cases.to_str().unwrap(), "--checker", &checker]).await;
+    assert!(said.stdout.contains("is repaired"), "{said:?}");
+
     fs::write(cases.join("statement.pdf"), Vec::from_iter(rand::random_iter::<u8>().take(1 << 20))).unwrap();
     let said = remote(&site, &["problems", "upload", "p", cases.to_str().unwrap()]).await;
     assert!(said.code == 1 && said.stderr.contains("more than 1048576 bytes as a zip"), "{said:?}");
@@ -186,10 +190,10 @@ async fn a_resent_upload_reports_its_version_and_never_replaces_a_newer_one() {
         let mut command = with_token(&format!("http://{}", proxy.address()), ADMIN_TOKEN, &words);
         gate.batch_execute("begin; lock table problem_file_chunks in share mode").await.unwrap();
         let lose_the_response = async {
-            let waiting =
-                "select count(*) from pg_locks where not granted and relation = 'problem_file_chunks'::regclass
-                           and database = (select oid from pg_database where datname = current_database())";
-            until(&site.database.client, &format!("select ({waiting}) > 0"), "t").await;
+            let blocked = "select count(*) from pg_stat_activity
+                           where datname = current_database() and wait_event_type = 'Lock'
+                               and query ~ 'insert into problem_file_chunks'";
+            until(&site.database.client, blocked, "1").await;
             proxy.swallow_answers();
             gate.batch_execute("rollback").await.unwrap();
             let newest = format!("select max(number) from problem_versions where problem_id = '{id}'");

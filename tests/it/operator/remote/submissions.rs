@@ -66,6 +66,7 @@ async fn lists_counts_and_searches_are_the_same() {
     let site = TestApp::builder().serve().await;
     upload_echo(&site.database, json!({})).await;
     add_pending(&site, 430).await;
+    until(&site.database.client, "select count(*) from submission_changes", "0").await;
     let rows = async |line: &str| {
         let said = same(&site, &Vec::from_iter(["submissions"].into_iter().chain(line.split(' ')))).await;
         assert_eq!(said.code, 0, "{said:?}");
