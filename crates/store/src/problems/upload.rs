@@ -56,11 +56,11 @@ pub async fn add_version(pool: &Pool, new: NewVersion<'_>) -> StoreResult<Additi
 /// The caller holds the tenant's [`lock`].
 pub(super) async fn add_locked(connection: &mut AsyncPgConnection, new: NewVersion<'_>) -> StoreResult<Addition> {
     let number = match super::numbered(connection, new.tenant, new.problem_id, None).await? {
-        Some(current) if current.has_content(new.definition, new.details) => {
-            return record_options(connection, current, new.details).await.map(Addition::Unchanged);
-        }
         current if new.based_on.is_some_and(|id| id != current.as_ref().map_or(Uuid::nil(), |one| one.id)) => {
             return Ok(Addition::Overtaken);
+        }
+        Some(current) if current.has_content(new.definition, new.details) => {
+            return record_options(connection, current, new.details).await.map(Addition::Unchanged);
         }
         Some(current) => current.number + 1,
         None => super::deletion::next_number(connection, new.tenant, new.problem_id).await?,
