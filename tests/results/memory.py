@@ -49,7 +49,7 @@ class GradeCell:
     submission_time: str | None = None
 
     def fill(
-        self, found: Decimal | None, time: str, grade: Decimal | None, options: Worksheet, inputs: Inputs
+        self, found: Decimal | None, time: str, grade: Decimal | None, maximum: int, options: Worksheet, inputs: Inputs
     ) -> Decimal | Question | None:
         """Returns the grade to write or the question to ask. None leaves the cell alone."""
         if self.submission_time not in (None, time) and not options.ignore_times:
@@ -60,6 +60,7 @@ class GradeCell:
             return None
 
         written = [one for one, _ in self.writes]
+        is_too_high = grade is not None and grade > maximum
         if found is None or not options.keep_grades:
             is_ours = True
         elif found == self.teacher_grade or found not in written:
@@ -68,12 +69,12 @@ class GradeCell:
             is_ours = True
         elif options.update_grades is None:
             self.teacher_grade = None
-            return "update_grades"
+            return None if is_too_high else "update_grades"
         else:
             is_ours = options.update_grades
 
         self.teacher_grade = None if is_ours else found
-        if not is_ours or grade is None:
+        if not is_ours or grade is None or is_too_high:
             return None
         self.writes.append((grade, inputs))
         return grade

@@ -204,7 +204,8 @@ class Teacher:
             hand_in = self.model.gradings[where][user]
             participant, cell = hand_in.student.participant, hand_in.student.cell
             grade = tables.gradebook_grade(self.model, hand_in)
-            outcome = cell.fill(cells[participant], assignment.submission_time(participant), grade, options, inputs)
+            time = assignment.submission_time(participant)
+            outcome = cell.fill(cells[participant], time, grade, scaling.maximum, options, inputs)
             if isinstance(outcome, Decimal):
                 cells[participant] = outcome
             if isinstance(outcome, str):
