@@ -914,6 +914,7 @@ class ProblemDetails(TypedDict):
     submission_id: NotRequired[str | None]
     title: str
     type: str
+    verification_id: NotRequired[str | None]
 
 
 class ProblemGroup(TypedDict):
@@ -2197,6 +2198,7 @@ class Verification(TypedDict):
     compile_failures: list[CompileFailure]
     derived_time_limit_ms: NotRequired[int | None]
     derives_time_limit: bool
+    failure: NotRequired[str | None]
     finished: bool
     id: str
     passed: bool

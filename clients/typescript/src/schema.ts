@@ -3146,6 +3146,8 @@ export interface components {
             submission_id?: string | null;
             title: string;
             type: string;
+            /** Format: uuid */
+            verification_id?: string | null;
         };
         ProblemGroup: {
             case_count: number;
@@ -4177,6 +4179,7 @@ export interface components {
             /** Format: int32 */
             derived_time_limit_ms?: number | null;
             derives_time_limit: boolean;
+            failure?: string | null;
             finished: boolean;
             /** Format: uuid */
             id: string;
@@ -6757,6 +6760,7 @@ export interface operations {
                 verify?: boolean;
                 skip_trial?: boolean;
                 timeout_seconds?: number;
+                previous_version?: number;
                 tenant?: string;
             };
             header?: never;
