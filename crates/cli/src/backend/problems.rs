@@ -13,7 +13,7 @@ use judge_relay_operations::problems::manage::{self, DeletedProblem, DeletionPre
 use judge_relay_operations::problems::report::{self, ProblemList, ProblemReport};
 use judge_relay_operations::problems::upload::{Input, STOPPED, Upload, UploadedProblem, overtaken};
 use judge_relay_operations::problems::verify::{
-    self, StartVerification, StoppedVerifications, Verification, WAITS_FOR_LANE, ended_early,
+    self, StartVerification, StoppedVerifications, Verification, ended_early,
 };
 use judge_relay_operations::{OperationError, Outcome};
 use tokio::time::sleep;
@@ -216,7 +216,7 @@ async fn send(service: &Service, upload: &Upload, previous: i32, zip: File) -> O
                 Err(error) => return Err(error),
                 Ok(Verification { failure: Some(why), .. }) => return Err(OperationError::NotNow(ended_early(&why))),
                 Ok(verification) if verification.finished || sent_at.elapsed() >= left => break,
-                Ok(verification) if verification.warnings.iter().any(|warning| warning.starts_with(WAITS_FOR_LANE)) => {
+                Ok(verification) if verify::is_paused(&verification) => {
                     left = Duration::ZERO;
                     break;
                 }

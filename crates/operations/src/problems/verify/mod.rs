@@ -32,8 +32,6 @@ use crate::delivery::lanes;
 use crate::{OperationError, Outcome, Session, command};
 
 pub const DEFAULT_LANE: &str = "rejudge";
-/// The start of the warning about a paused lane.
-pub const WAITS_FOR_LANE: &str = "this verification waits until the lane";
 /// Long enough for slow solutions to run on every case, or for a whole contest to be verified in one slot.
 pub const DEFAULT_TIMEOUT_SECONDS: i32 = 3_600;
 
@@ -125,10 +123,19 @@ async fn read_with_room(session: Session<'_>, id: Uuid) -> Outcome<(Verification
     Ok((verification, Some(room)))
 }
 
+/// Whether an upload's verification says that its lane is paused.
+pub fn is_paused(verification: &Verification) -> bool {
+    [DEFAULT_LANE, "default"].into_iter().any(|lane| verification.warnings.contains(&wait_for_lane(lane)))
+}
+
+fn wait_for_lane(lane: &str) -> String {
+    format!("this verification waits until the lane {lane} is resumed")
+}
+
 fn reason_for_wait(room: &Room, tenant: &str, lane: &str) -> Option<String> {
     Some(match room {
         Room::Free(_) => return None,
-        Room::LanePaused => format!("{WAITS_FOR_LANE} {lane} is resumed"),
+        Room::LanePaused => wait_for_lane(lane),
         Room::TakenBy(trials) => match trials.iter().find(|trial| owner_of_variant(&trial.tenant) == tenant) {
             Some(OpenTrial { problem_id, tenant, .. }) if HiddenTenant::Variants.matches(tenant) => {
                 format!("this verification waits while an upload of problem {problem_id} is tried")
