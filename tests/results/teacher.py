@@ -256,4 +256,7 @@ class Teacher:
             self.model.remove_student(step.scope, step.problem, step.user)
         elif step.confirms:
             self.model.delete_grading(step.scope, step.problem)
+        # The removed student may have been the problem's only proof.
+        self.tenant.settle()
+        self.model.settle()
         self.comparer.compare_grading(step.scope, step.problem)
