@@ -78,7 +78,8 @@ pub(super) fn preview(found: &PreviewAnswer, would_be: &str) -> CommandOutput {
     let json = serde_json::json!({
         "dry_run": true, "count": count, "is_exact": is_exact, "by": found.by, "examples": examples,
     });
-    let (list, total) = (conditions::submissions(&found.examples), conditions::number(Count { count, is_exact }));
+    let list = conditions::submissions(&found.examples);
+    let total = conditions::number(Count { count, is_exact });
     CommandOutput { json, text: format!("{by}\n\n{list}\n\n{total} submissions would be {would_be}"), is_done: true }
 }
 

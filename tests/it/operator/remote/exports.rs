@@ -42,7 +42,8 @@ async fn results_and_sources_are_the_same() {
         (&["--contest", "final"], 0),
     ] {
         let arguments = [&["sources", path], options].concat();
-        let (said, files) = (remote(&site, &arguments).await, take());
+        let said = remote(&site, &arguments).await;
+        let files = take();
         assert!(said.stdout.contains(&format!(": {sources}")) && files.len() == sources + 1, "{said:?}");
         assert_eq!((said, files), (local(&site, &arguments).await, take()));
     }

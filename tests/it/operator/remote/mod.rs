@@ -42,7 +42,8 @@ impl Said {
     fn masked(&self) -> Said {
         let varying =
             r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d{4}-\d\d-\d\dT[\d:.]+Z|command line|environment-admin";
-        let (varying, padding) = (Regex::new(varying).unwrap(), Regex::new(" +").unwrap());
+        let varying = Regex::new(varying).unwrap();
+        let padding = Regex::new(" +").unwrap();
         let mask = |text| padding.replace_all(&varying.replace_all(text, "*"), " ").into_owned();
         let hints = Regex::new(r"(?m)^.*( is held by | has not ended yet).*\n").unwrap();
         let stderr = hints.replace_all(&self.stderr, "");

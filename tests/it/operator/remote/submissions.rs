@@ -126,7 +126,8 @@ async fn a_submission_is_shown_in_the_same_way_as_far_as_the_role_allows() {
 async fn a_file_is_submitted_in_the_same_way() {
     let site = course_site("python").await;
     let folder = TempDir::new().unwrap();
-    let (wrong, right) = (file(&folder, "wrong.py", WRONG), file(&folder, "right.py", RIGHT));
+    let wrong = file(&folder, "wrong.py", WRONG);
+    let right = file(&folder, "right.py", RIGHT);
     let submit = |file, more: &[&'static str]| {
         [&["submissions", "submit", file, "--problem", "echo", "--user", "ann"], more].concat()
     };
@@ -161,7 +162,8 @@ async fn a_run_is_the_same() {
     let site = course_site("python").await;
     site.until_judger_is_known().await;
     let folder = TempDir::new().unwrap();
-    let (program, input) = (file(&folder, "main.py", WRONG), file(&folder, "in.txt", "one"));
+    let program = file(&folder, "main.py", WRONG);
+    let input = file(&folder, "in.txt", "one");
     let own = alike(&site, &["run", &program, "--input", &input, "--expected", &file(&folder, "out.txt", "two")]).await;
     assert!(own.code == 0 && own.stdout.contains("received \"one\""), "{own:?}");
     let several = [&*file(&folder, "start.py", "import main; exit(3)"), &program];
@@ -237,7 +239,8 @@ async fn the_status_has_the_same_notices_and_exit_code() {
 
     site.database.park(site.database.submit(1).await[0]).await;
     let urgent = |said: &Said| said.stdout.lines().find(|line| line.starts_with("URGENT")).map(str::to_owned);
-    let (far, near) = (remote(&site, &["status"]).await, local(&site, &["status"]).await);
+    let far = remote(&site, &["status"]).await;
+    let near = local(&site, &["status"]).await;
     assert_eq!((urgent(&far).unwrap(), far.code), (urgent(&near).unwrap(), 1));
     assert!(remote(&site, &["status", "--json"]).await.json()["problems"].to_string().contains("dead_letters"));
     assert_eq!(remote(&site, &["status", "--tenant", "default"]).await.code, 0);
