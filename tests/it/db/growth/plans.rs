@@ -74,19 +74,33 @@ impl PlanLog {
 
     /// The statements that have ended since the last call.
     pub fn take(&mut self) -> Statements {
+        let mut statements = Statements::new();
+        for (text, work) in self.take_executions() {
+            let most = statements.entry(text).or_default();
+            most.rows = most.rows.max(work.rows);
+            most.blocks = most.blocks.max(work.blocks);
+        }
+        statements
+    }
+
+    /// The sum of all executions that have ended since the last call.
+    pub fn take_total(&mut self) -> Work {
+        let executions = self.take_executions();
+        let works = || executions.iter().map(|(_, work)| work);
+        Work { rows: works().map(|work| work.rows).sum(), blocks: works().map(|work| work.blocks).sum() }
+    }
+
+    fn take_executions(&mut self) -> Vec<(String, Work)> {
         let mut log = String::new();
         self.0.read_to_string(&mut log).unwrap();
         let timeout = log.split_once("due to statement timeout").map(|(_, statement)| statement);
         assert!(timeout.is_none(), "a statement was too slow to log its plan: {:.500}", timeout.unwrap_or_default());
 
-        let mut statements = Statements::new();
-        for entry in log.split(" plan:\n").skip(1) {
+        let execution = |entry: &str| {
             let mut json = serde_json::Deserializer::from_str(entry);
             let Execution { text, plan } = Execution::deserialize(&mut json).unwrap();
-            let most = statements.entry(text).or_default();
-            most.rows = most.rows.max(plan.rows());
-            most.blocks = most.blocks.max(plan.cached_blocks + plan.read_blocks);
-        }
-        statements
+            (text, Work { rows: plan.rows(), blocks: plan.cached_blocks + plan.read_blocks })
+        };
+        log.split(" plan:\n").skip(1).map(execution).collect()
     }
 }
