@@ -15,9 +15,12 @@ use super::conditions::Conditions;
 use super::confirmation::Confirmation;
 use super::operation::{self, CommandOutput, Operation, table};
 
+const CONFIRM_HELP: &str = "Confirm that you want to go ahead. Without this option, the command shows a preview and \
+    fails. To undo a cancellation, rejudge the submission";
+
 /// Which submissions.
 #[derive(Args)]
-#[command(after_help = operation::HELP_ANYWHERE)]
+#[command(after_help = operation::HELP_ANYWHERE, mut_arg("confirm", |confirm| confirm.help(CONFIRM_HELP)))]
 pub struct Arguments {
     #[command(flatten)]
     operation: Operation,

@@ -13,7 +13,7 @@ use crate::typed::{CPU, job};
 const SQLITE: &str = include_str!("../../../../docs/examples/sqlite.toml");
 const TYPESCRIPT: &str = include_str!("../../../../docs/examples/typescript.toml");
 /// `scripts/install --system` puts TypeScript into this folder.
-const TYPESCRIPT_5: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/clients/typescript-5");
+const CLIENT_TESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/clients");
 
 #[test]
 fn sql() {
@@ -33,8 +33,9 @@ fn typescript() {
     // The repository may lie in a folder that a program's user cannot enter.
     let folder = tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir_in("/tmp").unwrap();
     let path = folder.path().to_str().unwrap();
-    let copy = r#"cp -R --parents node_modules/{typescript,@types/node,undici-types} "$0"; chmod -R a+rX "$0""#;
-    assert!(Command::new("bash").args(["-ec", copy, path]).current_dir(TYPESCRIPT_5).status().unwrap().success());
+    let copy =
+        r#"cp -R --parents node_modules/{typescript,@typescript,@types/node,undici-types} "$0"; chmod -R a+rX "$0""#;
+    assert!(Command::new("bash").args(["-ec", copy, path]).current_dir(CLIENT_TESTS).status().unwrap().success());
     let recipe = TYPESCRIPT.replace("/usr/local/lib/typescript", path);
     let languages = languages_file(&format!("{recipe}paths = ['{path}']"));
     let rig = Rig::new(Sandbox::Local, "typescript", &["--languages", languages.to_str().unwrap()]);

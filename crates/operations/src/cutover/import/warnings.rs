@@ -68,7 +68,8 @@ impl WarningKind {
             }
             Self::NoScore => "without a score, although their problem has points: add a column score",
             Self::OtherMaxScore => {
-                "with a maximum score that differs from the uploaded problem's points: scores are not rescaled"
+                "with a maximum score that differs from the uploaded problem's points: the results convert each score \
+                 by its share of max_score, so check that column"
             }
             Self::NoSource => "source left out: it is missing; add it, or map it with --column source=HEADER",
             Self::SourceEncoding => "source left out: it is not valid in the file's encoding; check --encoding",
