@@ -83,7 +83,8 @@ async fn migrate_intact(database: &TestDatabase) {
                         'problem_file_chunks', 'counted_scores', 'my_grades', 'verifications', 'disqualifications')
                     and column_name not in ('is_graced', 'format_version', 'purpose', 'headers', 'report_sanitised')
                     and (table_name, column_name) not in
-                        (('submissions', 'fair_tag'), ('submissions', 'body_hash'), ('results', 'body_hash')) group by table_name";
+                        (('submissions', 'fair_tag'), ('submissions', 'body_hash'), ('results', 'body_hash'),
+                         ('counted_scores', 'group_scores')) group by table_name";
     let contents = database.rows(contents).await.join(";");
     // A migration names the submitter's files in a result's report.
     let contents = contents.replace("results.report", "results.report - 'own_files'");

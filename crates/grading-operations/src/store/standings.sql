@@ -27,4 +27,7 @@ left join lateral (
         and (scope_kind <> 'all' or age <> 'outdated')
     offset 0
 ) found on true
-cross join best_result(found.scale, array[s.score], array[s.max_score], array[s.group_scores]) result
+cross join best_result(
+    found.scale, array[s.score], array[s.max_score],
+    array[case when (found.scale).goes_by_groups then group_results_of(s.group_scores) end]
+) result

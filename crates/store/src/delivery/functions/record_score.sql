@@ -8,11 +8,11 @@ begin
     if new.score is not null and new.excluded_at is null then
         insert into counted_scores (
             tenant, problem_id, user_id, submission_id, submitted_at, arrived_at, contest_id, course_id,
-            score, max_score, group_scores
+            score, max_score, group_results
         ) values (
             new.tenant, new.problem_id, new.user_id, new.id, coalesce(new.backdated_to, new.created_at), new.created_at,
             new.contest_id, new.course_id,
-            new.score, new.max_score, case when new.group_scores -> 1 is not null then new.group_scores end
+            new.score, new.max_score, case when new.group_scores -> 1 is not null then group_results_of(new.group_scores) end
         );
     end if;
     return null;

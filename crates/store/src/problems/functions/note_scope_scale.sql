@@ -18,19 +18,14 @@ begin
         )
         select
             new.tenant, new.problem_id, kind, scope, trim_scale(new.max_score),
-            coalesce(own.names, case when current.max_score = new.max_score then current.group_names end),
-            coalesce(own.points, case when current.max_score = new.max_score then current.group_points end),
+            coalesce(own.names::jsonb, case when current.max_score = new.max_score then current.group_names end),
+            coalesce(own.max_scores, case when current.max_score = new.max_score then current.group_points end),
             current.adds_best_groups is true, current.have_groups_changed is true
         from (select) as one_row
         left join problem_scales current
             on (current.tenant, current.problem_id, current.scope_kind, current.scope_id)
                 = (new.tenant, new.problem_id, 'all', '')
-        cross join lateral (
-            select jsonb_agg(name order by number) as names, array_agg(points order by number) as points
-            from rows from (jsonb_to_recordset(new.group_scores) as (name text, max_score numeric))
-                with ordinality as one (name, points, number)
-            where current.group_names is not null
-        ) own
+        left join (select (new.group_results).*) own on current.group_names is not null
         on conflict do nothing;
     end loop;
     return null;

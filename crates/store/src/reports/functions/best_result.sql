@@ -5,20 +5,28 @@
 -- the total instead, and is only combined with those that have the same groups and points.
 
 create or replace function best_result(
-    scale problem_scales, scores numeric[], max_scores numeric[], group_scores jsonb[],
+    scale problem_scales, scores numeric[], max_scores numeric[], groups group_results[],
     out score numeric, out max_score numeric, out places integer[]
 ) language plpgsql immutable parallel safe as $$
 declare
     best integer;
-    groups jsonb;
+    scale_names text;
+    -- The reader's search path may not contain the type.
+    own record;
+    is_rescaled boolean;
     -- The groups of all submissions, side by side. Each distinct set of groups has its own range in these arrays.
-    sets jsonb[];
-    set_starts integer[];
     best_of_group numeric[];
     place_of_group integer[];
-    this_set jsonb;
+    -- The scale's own set is ''.
+    sets text[];
+    set_starts integer[];
+    set_totals numeric[];
+    own_set text;
+    set_number integer := 0;
     start integer;
-    size integer;
+    total numeric;
+    number integer;
+    best_places integer[];
     alone numeric;
     combined numeric;
     earned numeric;
@@ -43,72 +51,69 @@ begin
         return;
     end if;
 
+    scale_names := scale.group_names;
     for place in 1 .. cardinality(scores) loop
         continue when scores[place] is null or scores[place] = 0 and score is not null;
-        groups := group_scores[place];
-        size := coalesce(jsonb_array_length(groups), 0);
-        this_set := jsonb_path_query_array(groups, '$[*].name');
-        if this_set = scale.group_names then
-            this_set := 'null';
-            alone := 0;
-        else
-            this_set := this_set || jsonb_path_query_array(groups, '$[*].max_score');
-            alone := coalesce(round(scores[place] * scale.max_score / nullif(max_scores[place], 0), 6), 0);
-        end if;
-        start := set_starts[array_position(sets, this_set)];
-        if start is null and size > 0 then
-            start := coalesce(cardinality(best_of_group), 0);
-            sets := array_append(sets, this_set);
-            set_starts := set_starts || start;
-            best_of_group := best_of_group || array_fill(0::numeric, array[size]);
-            place_of_group := place_of_group || array_fill(null::integer, array[size]);
+        own := coalesce(groups[place], '(,{},{},{})');
+        own_set := case when own.names = scale_names then '' else concat(own.names, ' ', own.max_scores) end;
+        if own_set is distinct from sets[set_number] then
+            set_totals[set_number] := total;
+            set_number := array_position(sets, own_set);
+            if set_number is null then
+                sets := sets || own_set;
+                set_number := cardinality(sets);
+                set_starts[set_number] := coalesce(cardinality(best_of_group), 0);
+                best_of_group := best_of_group || array_fill(0::numeric, array[cardinality(own.scores)]);
+                place_of_group := place_of_group || array_fill(0, array[cardinality(own.scores)]);
+            end if;
+            start := set_starts[set_number];
+            total := coalesce(set_totals[set_number], 0);
+            is_rescaled := own_set = '' and scale.have_groups_changed;
         end if;
 
-        combined := 0;
-        for number in 1 .. size loop
-            earned := (groups -> number - 1 -> 'score')::numeric;
-            if this_set = 'null' then
-                if scale.have_groups_changed then
-                    -- A group that had no points has no share. It earns its new points if nothing else lost any.
-                    earned := coalesce(
-                        round(
-                            earned * scale.group_points[number] / nullif((groups -> number - 1 -> 'max_score')::numeric, 0),
-                            6
-                        ),
-                        case when scores[place] = nullif(max_scores[place], 0) then scale.group_points[number] else 0 end
-                    );
-                end if;
-                alone := alone + earned;
-            end if;
-            if scale.adds_best_groups then
-                if earned > best_of_group[start + number] then
-                    best_of_group[start + number] := earned;
-                    place_of_group[start + number] := place;
-                end if;
-                combined := combined + best_of_group[start + number];
+        alone := 0;
+        foreach number in array own.earners loop
+            earned := case
+                when not is_rescaled then own.scores[number]
+                -- A group that had no points has no share. It earns its new points if nothing else lost any.
+                when own.max_scores[number] = 0 then
+                    case when scores[place] = nullif(max_scores[place], 0) then scale.group_points[number] else 0 end
+                when own.scores[number] = own.max_scores[number] then scale.group_points[number]
+                else round(own.scores[number] * scale.group_points[number] / own.max_scores[number], 6)
+            end;
+            alone := alone + earned;
+            if scale.adds_best_groups and earned > best_of_group[start + number] then
+                total := total + earned - best_of_group[start + number];
+                best_of_group[start + number] := earned;
+                place_of_group[start + number] := place;
             end if;
         end loop;
-        if this_set <> 'null' then
-            combined := coalesce(round(combined * scale.max_score / nullif(max_scores[place], 0), 6), 0);
+        combined := total;
+        if own_set <> '' then
+            alone := coalesce(round(scores[place] * scale.max_score / nullif(max_scores[place], 0), 6), 0);
+            combined := coalesce(round(total * scale.max_score / nullif(max_scores[place], 0), 6), 0);
         end if;
 
         if score is null or alone > score then
             score := alone;
-            places := array[place];
+            best_places := array[place];
         end if;
         if combined > score then
             score := combined;
-            places := place_of_group[start + 1 : start + size];
+            best_places := place_of_group[start + 1 : start + cardinality(own.scores)];
         end if;
         exit when score >= scale.max_score;
     end loop;
 
     score := trim_scale(score);
     max_score := case when score is not null then scale.max_score end;
-    if cardinality(places) > 1 then
-        places := array(select distinct place from unnest(places) as place where place is not null order by place);
-    end if;
+    -- This sorts them and drops the repeats. A query would take longer than all of the above.
+    for place in 1 .. cardinality(scores) loop
+        if place = any(best_places) then
+            places := places || place;
+        end if;
+    end loop;
 end
 $$;
 
-grant execute on function best_result(problem_scales, numeric[], numeric[], jsonb[]) to public;
+grant execute on function best_result(problem_scales, numeric[], numeric[], group_results[]) to public;

@@ -14,7 +14,9 @@ select
     case when not (is_withheld and is_covered) then score end as score,
     max_score,
     -- Carrying the groups of other problems would only slow down the sort.
-    case when problem_id = any({problems_by_groups}::text[]) then group_scores end as group_scores
+    case
+        when problem_id = any({problems_by_groups}::text[]) then coalesce(converted.groups, group_results_of(group_scores))
+    end as groups
 from (
     select
         *,
@@ -22,8 +24,13 @@ from (
         {is_covered} as is_covered
     from result_entries
 ) entry
+-- Converting the groups here would take far longer. That's left for a submission with a single one.
+left join (
+    select user_id, problem_id, submission_id as id, group_results as groups
+    from counted_scores
+    where problem_id = any({problems_by_groups}::text[]) and {in_page}
+) converted using (user_id, problem_id, id)
 where (source = 'submission' or {has_expired})
-    and {in_scope}
-    and ({problem_id}::text is null or problem_id = {problem_id})
+    and {in_page}
     and not (is_replaced and is_covered)
     and ({deadline}::timestamptz is null or time < {deadline})

@@ -32,6 +32,8 @@ const SETTINGS: &str = "set transaction isolation level repeatable read;
 const READ_AHEAD: &str = "set local enable_indexscan = off;
                           select set_config('effective_io_concurrency', '32', true)
                           where current_setting('effective_io_concurrency')::int between 1 and 32";
+/// The planner expects far too few entries, especially in a new contest, and a loop over their groups could be quadratic.
+const JOIN_IN_BULK: &str = "set local enable_nestloop = off";
 const HAS_EXPIRED: &str = "select removed > 0 from sweeps where kind = 'verdicts'";
 
 /// Which submissions count. At most one of contest and course is set.
@@ -159,24 +161,18 @@ async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> St
     let has_next = users.len() > query.limit.into();
     let last_user = users.into_iter().nth_back(1).filter(|_| has_next);
 
-    connection.batch_execute(READ_AHEAD).await?;
-    let entries = query.entries(has_expired, problems_by_groups);
-    let cells = sql_file!("cells.sql", results = query.results(entries, last_user.clone()));
+    connection.batch_execute(&format!("{READ_AHEAD}; {JOIN_IN_BULK}")).await?;
+    let entries = query.entries(has_expired, problems_by_groups, last_user.clone());
+    let cells = sql_file!("cells.sql", results = query.results(entries));
     let cells: Vec<Cell> = cells.load(connection).await?;
 
     let mut late = Vec::new();
     if query.filter.to.is_some() {
-        let counts = sql_file!(
-            "late.sql",
-            problem_id = &query.filter.problem_id,
-            last_user = &last_user,
-            in_time = query.in_time(),
-            in_scope = query.in_scope()
-        );
+        let counts = sql_file!("late.sql", in_time = query.in_time(), in_page = query.in_page(last_user.clone()));
         late = counts.load(connection).await?;
     }
 
-    connection.batch_execute("set local enable_indexscan = on").await?;
+    connection.batch_execute("set local enable_indexscan = on; set local enable_nestloop = on").await?;
     let problems: BTreeSet<String> = cells.iter().map(|cell| cell.problem_id.clone()).collect();
     let outdated = sql_file!(
         "outdated.sql",
@@ -184,10 +180,8 @@ async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> St
         is_kept = is_kept(),
         yields_to_choice = query.filter.yields_to_choice(),
         tenant = query.tenant,
-        problem_id = &query.filter.problem_id,
-        last_user = &last_user,
         in_time = query.in_time(),
-        in_scope = query.in_scope()
+        in_page = query.in_page(last_user.clone())
     );
     let outdated: Vec<(String, String)> = outdated.load(connection).await?;
 
@@ -212,6 +206,18 @@ impl<'a> PageQuery<'a> {
         sql_file!("in_scope.sql", tenant = self.tenant, contest_id, course_id, user_id, after = self.after)
     }
 
+    /// The last page has no `last_user`.
+    fn in_page(self, last_user: Option<String>) -> Sql<'a> {
+        sql!(
+            "{in_scope}
+             and ({problem_id}::text is null or problem_id = {problem_id})
+             and ({last_user}::text is null or user_id <= {last_user})",
+            in_scope = self.in_scope(),
+            problem_id = &self.filter.problem_id,
+            last_user
+        )
+    }
+
     fn in_time(self) -> Sql<'a> {
         sql_file!("in_time.sql", deadline = self.filter.to, trust_submitted_at = self.filter.trust_submitted_at)
     }
@@ -228,22 +234,21 @@ impl<'a> PageQuery<'a> {
         Ok(statement.load(connection).await?)
     }
 
-    fn entries(self, has_expired: bool, problems_by_groups: Vec<String>) -> Sql<'a> {
+    fn entries(self, has_expired: bool, problems_by_groups: Vec<String>, last_user: Option<String>) -> Sql<'a> {
         sql_file!(
             "entries.sql",
             problems_by_groups,
             is_covered = self.filter.is_covered(),
-            in_scope = self.in_scope(),
+            in_page = self.in_page(last_user),
             has_expired,
-            problem_id = &self.filter.problem_id,
             deadline = self.filter.to,
             trust_submitted_at = self.filter.trust_submitted_at
         )
     }
 
-    fn results(self, entries: Sql<'a>, last_user: Option<String>) -> Sql<'a> {
+    fn results(self, entries: Sql<'a>) -> Sql<'a> {
         let (scope_kind, scope_id) = self.filter.scope();
-        sql_file!("results.sql", entries, last_user, tenant = self.tenant, scope_kind, scope_id)
+        sql_file!("results.sql", entries, tenant = self.tenant, scope_kind, scope_id)
     }
 
     fn counted(self) -> Sql<'a> {

@@ -5,37 +5,46 @@
 -- `problems`: the problems of the page
 
 with changed as materialized (
-    select problem.id as problem_id, newest.id as version
+    select id
     from unnest({problems}::text[]) as problem (id)
-    cross join lateral (
-        select id, number from problem_versions
-        where tenant = {tenant} and problem_id = problem.id
-        order by number desc limit 1
-    ) newest
-    where newest.number > 1
+    where (select max(number) from problem_versions where tenant = {tenant} and problem_id = problem.id) > 1
 ),
 
 judged as materialized (
-    select id, tenant, user_id, problem_id, state, verdict_generation
-    from submissions
-    where verdict is not null
+    select
+        id, user_id, problem_id, state, verdict_generation,
+        (select problem_version from judge_requests where submission_id = s.id and generation = s.verdict_generation)
+    from submissions s
+    -- If no problem has changed, the first condition saves reading the submissions.
+    where exists (select from changed)
+        and (problem_id in (select id from changed)) is true
+        and verdict is not null
         and excluded_at is null
-        and ({problem_id}::text is null or problem_id = {problem_id})
-        and ({last_user}::text is null or user_id <= {last_user})
         and {in_time}
-        and {in_scope}
+        and {in_page}
+),
+
+-- `offset 0` makes this ask once about each version.
+outdated as materialized (
+    select *
+    from (select distinct problem_id, problem_version from judged offset 0) used
+    where is_outdated(problem_version, {tenant}, problem_id)
 )
 
-select distinct s.user_id, s.problem_id
-from judged s
-join changed on changed.problem_id = s.problem_id
--- If no problem has changed, this condition saves reading the submissions.
-where exists (select from changed)
-    and (
-        select case
-            when r.problem_version <> changed.version and is_outdated(r.problem_version, {tenant}, s.problem_id)
-                then not {is_kept} and not {yields_to_choice}
-        end
-        from judge_requests r
-        where r.submission_id = s.id and r.generation = s.verdict_generation
-    )
+select user_id, problem_id
+from (
+    select user_id, problem_id, array_agg(id) as ids, array_agg(state) as states, array_agg(verdict_generation) as generations
+    from judged
+    where ((problem_id, problem_version) in (select * from outdated)) is true
+    group by user_id, problem_id
+) cell
+-- The first such submission of a cell is enough.
+where exists (
+    select
+    from (
+        select {tenant}::text collate "C" as tenant, cell.problem_id, *
+        from unnest(ids, states, generations) as one (id, state, verdict_generation)
+    ) s
+    where case when not {is_kept} then not {yields_to_choice} end
+    offset 0
+)

@@ -1,7 +1,5 @@
 -- Subquery: each user's result for each problem. The arrays have an element for each entry, the oldest first, and
 -- `places` are those of the entries that earned the score.
---
--- `last_user`: the page's last user, or null
 
 select windowed.*, result.*
 from (
@@ -17,13 +15,12 @@ from (
         array_agg(submitted_at) over cell as times,
         array_agg(score) over cell as scores,
         array_agg(max_score) over cell as max_scores,
-        array_agg(group_scores) over cell as group_scores,
+        array_agg(groups) over cell as groups,
         array_agg(is_chosen) over cell as are_chosen,
         array_agg(is_attempt) over cell as are_attempts,
         array_position(array_agg(is_accepted) over cell, true) as first_accepted,
         count(*) over cell as newest
     from ({entries}) entry
-    where {last_user}::text is null or user_id <= {last_user}
     window cell as (
         partition by user_id, problem_id
         order by submitted_at, id, is_stored
@@ -33,6 +30,6 @@ from (
 left join problem_scales scale
     on (scale.tenant, scale.problem_id, scale.scope_kind, scale.scope_id)
         = ({tenant}, windowed.problem_id, {scope_kind}, {scope_id})
-left join lateral (select * from best_result(scale, scores, max_scores, group_scores) where has_score offset 0) result on true
+left join lateral (select * from best_result(scale, scores, max_scores, groups) where has_score offset 0) result on true
 -- With `= 1`, the planner expects so few cells that it hashes them instead of the scales.
 where place < 2

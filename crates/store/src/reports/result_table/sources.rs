@@ -8,7 +8,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncC
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{PageQuery, ResultFilter, begin_read};
+use super::{JOIN_IN_BULK, PageQuery, ResultFilter, begin_read};
 use crate::db::sql::{decoded, json_row, row, sql, sql_file};
 use crate::{Pool, StoreResult};
 
@@ -73,12 +73,12 @@ async fn list_in(
     limit: i64,
 ) -> StoreResult<Contents> {
     let has_expired = begin_read(connection).await?;
-    connection.batch_execute(LIST_SETTINGS).await?;
+    connection.batch_execute(&format!("{LIST_SETTINGS}; {JOIN_IN_BULK}")).await?;
     let mut contents = Contents::default();
     if extent == Extent::Counted || has_expired {
-        let entries = query.entries(has_expired, query.problems_by_groups(connection).await?);
+        let entries = query.entries(has_expired, query.problems_by_groups(connection).await?, None);
         let entries = sql!("select * from ({entries}) entry where is_chosen or not is_withheld", entries);
-        let exported = sql_file!("exported.sql", results = query.results(entries, None), tenant = query.tenant, limit);
+        let exported = sql_file!("exported.sql", results = query.results(entries), tenant = query.tenant, limit);
         let rows: Vec<(Option<Uuid>, Option<String>, bool)> = exported.load(connection).await?;
         for (stored_id, expired, is_one_of_several) in rows {
             contents.combined.extend(stored_id.filter(|_| is_one_of_several));

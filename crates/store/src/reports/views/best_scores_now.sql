@@ -16,11 +16,11 @@ from (
         array_agg(arrived_at) over cell as arrivals,
         array_agg(score) over cell as scores,
         array_agg(max_score) over cell as max_scores,
-        array_agg(group_scores) over cell as group_scores
+        array_agg(group_results) over cell as groups
     from result_entries_scoped
     where source = 'score' and stands and coalesce(tenant = any((select readable_tenants())::text[]), true)
     window cell as (
-        partition by tenant, scope_kind, scope_id, problem_id, user_id
+        partition by tenant, scope_kind, scope_id, user_id, problem_id
         order by submitted_at, id
         rows between unbounded preceding and unbounded following
     )
@@ -28,5 +28,5 @@ from (
 left join problem_scales scale
     on (scale.tenant, scale.problem_id, scale.scope_kind, scale.scope_id)
         = (cell.tenant, cell.problem_id, cell.scope_kind, cell.scope_id)
-cross join best_result(scale, scores, max_scores, group_scores) result
+cross join best_result(scale, scores, max_scores, groups) result
 where place < 2;

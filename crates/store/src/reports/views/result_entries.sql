@@ -1,6 +1,6 @@
 -- Everything that may count in a user's result, with its time and what a grading has decided about it. The results,
 -- their exports and the public views all start here. The `source` is a stored `submission`, or a `score` or an `accept`,
--- both of which outlive their submission.
+-- both of which outlive their submission. A submission has `group_scores`, and a score has `group_results`.
 
 create or replace view result_entries as
 select
@@ -14,7 +14,7 @@ from (
     select
         'submission'::text as source, tenant, contest_id, course_id, problem_id, user_id, id,
         coalesce(backdated_to, created_at) as submitted_at, created_at as arrived_at, null::timestamptz as ranked_at,
-        score, max_score, group_scores,
+        score, max_score, group_scores, null::group_results as group_results,
         verdict is not distinct from 'accepted' as is_accepted,
         not starts_with(verdict, 'compile_') as is_attempt,
         state <> 'judged' as is_unjudged
@@ -24,14 +24,15 @@ from (
     union all
     select
         'score', tenant, contest_id, course_id, problem_id, user_id, submission_id,
-        submitted_at, coalesce(arrived_at, submitted_at), null, score, max_score, group_scores, false, false, false
+        submitted_at, coalesce(arrived_at, submitted_at), null, score, max_score, null, group_results,
+        false, false, false
     from counted_scores
 
     union all
     select
         'accept', tenant, contest_id, course_id, problem_id, user_id,
         case when not is_reconstructed then submission_id end,
-        coalesce(made_at, submitted_at), coalesce(arrived_at, submitted_at), submitted_at, null, null, null,
+        coalesce(made_at, submitted_at), coalesce(arrived_at, submitted_at), submitted_at, null, null, null, null,
         true, false, false
     from accepted_submissions
     where counts
@@ -48,5 +49,7 @@ left join lateral (
     where (c.tenant, c.course_id, c.contest_id, c.problem_id, c.user_id)
             = (e.tenant, coalesce(e.course_id, ''), coalesce(e.contest_id, ''), e.problem_id, e.user_id)
         and e.submitted_at <= c.chosen_at
+        -- This is checked once, and saves all lookups on a site without gradings.
+        and (select exists (select from chosen_submissions))
     offset 0
 ) choice on true;
