@@ -13,9 +13,9 @@ use judge_relay_grading::grades::rounded;
 use judge_relay_grading::projects::doubts::Doubt;
 use judge_relay_grading::projects::graded::Graded;
 use judge_relay_grading::projects::problem_files::ProblemFiles;
-use judge_relay_operations::common::retry::{again, operate_again};
+use judge_relay_operations::common::retry::again;
 use judge_relay_operations::reports::plain_text::{named, text_of_submission, text_of_verdict};
-use judge_relay_operations::reports::results::feedback;
+use judge_relay_operations::reports::results::feedback::{Reader, Reported};
 use judge_relay_operations::{Outcome, Session};
 use judge_relay_store::reports::names::{self, NameKind};
 use serde::{Deserialize, Serialize, Serializer};
@@ -31,7 +31,8 @@ pub struct Feedback {
 
 /// What the student may read of a verdict, up to about `bytes_max`.
 pub(super) async fn read(
-    session: Session<'_>,
+    reader: &mut Reader<'_>,
+    reported: Option<Reported>,
     one: &Graded,
     problem: &ProblemFiles,
     bytes_max: usize,
@@ -39,7 +40,7 @@ pub(super) async fn read(
     if one.is_excluded || one.verdict.is_none() {
         return Ok(String::new());
     }
-    let mut feedback = operate_again(async || feedback::read(session, one.id).await).await?;
+    let mut feedback = reader.feedback(reported).await?;
     if let Some(driver) = problem.driver_files(&one.language)
         && let Some(message) = feedback.as_mut().and_then(|feedback| feedback.details.compile_message.as_mut())
     {

@@ -23,6 +23,7 @@ use judge_relay_operations::common::retry::{again, operate_again};
 use judge_relay_operations::delivery::submissions::from_file;
 use judge_relay_operations::delivery::submissions::submit::Receipt;
 use judge_relay_operations::operator::submissions::single::{self, SetExcluded};
+use judge_relay_operations::reports::results::feedback::Reader;
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::operator::exclusions::{self, ExclusionChange};
@@ -191,7 +192,9 @@ impl HandIn<'_> {
             result.doubts = run.time.spend(|| self.doubts(&best, download, &run.extensions)).await?;
             if run.options.with_feedback {
                 let bytes_max = run.options.limits.feedback_bytes / total;
-                result.feedback = feedback::read(run.session, &best, problem, bytes_max).await?;
+                let mut reader = Reader::new(run.session, VecDeque::new());
+                let reported = reader.read(best.id).await?;
+                result.feedback = feedback::read(&mut reader, reported, &best, problem, bytes_max).await?;
             }
             // The judge's messages can be long, and the diagnosis has what the report needs of them.
             result.best = Some(Graded { failure: Failure::default(), ..best });

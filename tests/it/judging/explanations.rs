@@ -6,7 +6,7 @@ use judge_relay_api::endpoints;
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_operations::Session;
 use judge_relay_operations::reports::plain_text::text_of_submission;
-use judge_relay_operations::reports::results::feedback;
+use judge_relay_operations::reports::results::feedback::Reader;
 use serde_json::{Value, json};
 
 use crate::events::webhooks::receiver::Receiver;
@@ -280,8 +280,9 @@ async fn team_messages(site: &TestApp<Processes>) {
 
     let session = Session { pool: &site.database.pool, tenant: "default", by: "the test", store_limit: PATIENCE };
     let feedback = async || {
-        let read = feedback::read(session, id.parse().unwrap()).await.unwrap();
-        text_of_submission(read.as_ref())
+        let mut reader = Reader::new(session, [].into());
+        let reported = reader.read(id.parse().unwrap()).await.unwrap();
+        text_of_submission(reader.feedback(reported).await.unwrap().as_ref())
     };
     let text = feedback().await;
     assert!(text.contains("You printed hello") && !text.contains(SECRET), "{text}");

@@ -8,15 +8,14 @@ use judge_relay_base::visible;
 use judge_relay_grading::output_file::replace;
 use judge_relay_judging::problem::scoring::rounded;
 use judge_relay_operations::reports::plain_text::{text_of_points, text_of_submission};
-use judge_relay_operations::reports::results::feedback;
-use judge_relay_operations::reports::results::{ResultRow, ResultTable};
+use judge_relay_operations::reports::results::feedback::Reader;
+use judge_relay_operations::reports::results::{ResultCell, ResultRow, ResultTable};
 use judge_relay_operations::{Outcome, Session};
 use unicode_normalization::UnicodeNormalization;
 use uuid::Uuid;
 
 use super::unwritable;
 use crate::conditions::named;
-use crate::operation::operate_again;
 
 /// With four bytes for each, and a hash, a name stays below the 255 bytes that file systems allow.
 const NAME_CHARACTERS_MAX: usize = 50;
@@ -29,8 +28,12 @@ pub(super) async fn write<'a>(
 ) -> Outcome<HashMap<&'a str, String>> {
     fs::create_dir_all(folder).map_err(|error| unwritable(folder, &error))?;
     let names = file_names(&results.items);
+    let cells_of =
+        |row: &'a ResultRow| results.problems.iter().filter_map(|problem| row.cells.get(&problem.problem_id));
+    let shown = results.items.iter().flat_map(cells_of).filter_map(ResultCell::shown_submission);
+    let mut reader = Reader::new(session, shown.collect());
     for row in &results.items {
-        let text = text_of_user(session, results, row).await?;
+        let text = text_of_user(&mut reader, results, row).await?;
         let file = folder.join(&names[row.user_id.as_str()]);
         replace(&file, &visible::lines(&text)).map_err(|error| unwritable(&file, &error))?;
     }
@@ -63,7 +66,7 @@ fn safe_name(id: &str) -> String {
     id.chars().take(NAME_CHARACTERS_MAX).enumerate().map(safe).collect()
 }
 
-async fn text_of_user(session: Session<'_>, results: &ResultTable, row: &ResultRow) -> Outcome<String> {
+async fn text_of_user(reader: &mut Reader<'_>, results: &ResultTable, row: &ResultRow) -> Outcome<String> {
     let mut text = format!("Feedback for {}\n", named(&row.user_id, row.user_name.as_deref()));
     if let Some(score) = row.score {
         text += &format!("total points: {}\n", rounded(score));
@@ -73,10 +76,11 @@ async fn text_of_user(session: Session<'_>, results: &ResultTable, row: &ResultR
         match row.cells.get(&problem.problem_id) {
             Some(cell) if cell.withheld => text += &text_of_points(cell),
             Some(cell) => {
-                let feedback = match cell.shown_submission() {
-                    Some(id) => operate_again(async || feedback::read(session, id).await).await?,
+                let reported = match cell.shown_submission() {
+                    Some(id) => reader.read(id).await?,
                     None => None,
                 };
+                let feedback = reader.feedback(reported).await?;
                 text += &format!("{}\n{}", text_of_points(cell), text_of_submission(feedback.as_ref()));
             }
             None => text += "No submission counts.",

@@ -20,10 +20,12 @@ use judge_relay_grading::projects::graded::{Graded, Withheld};
 use judge_relay_judging::encoding::Encoding;
 use judge_relay_judging::problem::scoring::Points;
 use judge_relay_operations::common::retry::again;
+use judge_relay_operations::reports::results::feedback::Reader;
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_store::problems::{self, Version};
 use judge_relay_store::reports::names::{self, NameKind};
 use judge_relay_store::reports::scales;
+use serde_json::Value;
 use uuid::Uuid;
 
 use super::class::{Class, with_verdict};
@@ -235,15 +237,17 @@ impl Class {
         let mut graded = self.results(&before);
         let mut texts = BTreeMap::new();
         let bytes_max = options.limits.feedback_bytes / graded.len().max(1);
+        let mut reader = Reader::new(session, graded.iter().map(|one| one.id).collect());
         for one in &mut graded {
+            let reported = reader.read(one.id).await?;
             if one.verdict.is_some() {
                 let driver = problem.driver_files(&one.language);
-                let report = verdicts::read_report(session, one.id).await?;
-                verdicts::explain(one, &report, driver);
+                verdicts::explain(one, reported.as_ref().map_or(&Value::Null, |reported| &reported.report), driver);
                 one.failure = Failure::default();
             }
             if options.feedback_for.includes(one) {
-                texts.insert(one.program.user.clone(), feedback::read(session, one, &problem, bytes_max).await?);
+                let text = feedback::read(&mut reader, reported, one, &problem, bytes_max).await?;
+                texts.insert(one.program.user.clone(), text);
             }
         }
         let after = self.standings(session).await?;

@@ -90,7 +90,8 @@ impl PlanLog {
         Work { rows: works().map(|work| work.rows).sum(), blocks: works().map(|work| work.blocks).sum() }
     }
 
-    fn take_executions(&mut self) -> Vec<(String, Work)> {
+    /// Each execution that has ended since the last call, with its statement's text.
+    pub fn take_executions(&mut self) -> Vec<(String, Work)> {
         let mut log = String::new();
         self.0.read_to_string(&mut log).unwrap();
         let timeout = log.split_once("due to statement timeout").map(|(_, statement)| statement);

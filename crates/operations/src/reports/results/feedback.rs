@@ -1,42 +1,114 @@
 //! What a student may read of a submission.
 
+use std::collections::{HashMap, VecDeque};
+use std::iter;
+use std::sync::Arc;
+
 use judge_relay_judging::job::result::Excerpt;
 use judge_relay_store::problems::{self, Version};
-use judge_relay_store::reports::journey::{self, SubmissionRow};
+use judge_relay_store::reports::journey::verdicts::{self, VerdictRow};
+use serde_json::Value;
 use uuid::Uuid;
 
+use crate::common::retry::operate_again;
 use crate::reports::submissions::details::{Details, ReportedCase};
 use crate::{Outcome, Session};
 
+/// The most submissions that one statement reads.
+const PAGE: usize = 200;
+/// The most versions of problems that stay in memory.
+const VERSIONS_MAX: usize = 100;
+
+/// A submission's current verdict.
+pub struct Reported {
+    pub submission: VerdictRow,
+    /// Null if there is none.
+    pub report: Value,
+}
+
 pub struct Feedback {
-    pub submission: SubmissionRow,
+    pub submission: VerdictRow,
     pub details: Details,
     /// Whether the problem has included files that neither runs nor feedback may show.
     pub has_secret_files: bool,
 }
 
-/// `None` if retention has deleted the submission.
-pub async fn read(session: Session<'_>, id: Uuid) -> Outcome<Option<Feedback>> {
-    let Session { pool, tenant, .. } = session;
-    let Some(journey) = session.store(journey::journey(pool, tenant, id)).await? else { return Ok(None) };
-    let report = match &journey.report {
-        Some(stored) => session.store(journey::report(pool, stored.id)).await?,
-        None => None,
-    };
-    let problem_id = &journey.submission.problem_id;
-    let current = async { problems::numbered(&mut *pool.get().await?, tenant, problem_id, None).await };
-    let current = session.store(current).await?;
-    let judged_with = match &journey.problem {
-        Some(version) if current.as_ref().is_some_and(|current| current.id == version.id) => current.clone(),
-        Some(version) => session.store(async { problems::version(&mut *pool.get().await?, version.id).await }).await?,
-        None => None,
-    };
+#[derive(PartialEq, Eq, Hash)]
+enum VersionKey {
+    Id(Uuid),
+    CurrentOf(String),
+}
 
-    let mut details = Details::of(&report.unwrap_or_default());
-    details.name_cases(&journey);
+/// Reads submissions a page at a time, and each version of a problem once.
+pub struct Reader<'a> {
+    session: Session<'a>,
+    upcoming: VecDeque<Uuid>,
+    page: HashMap<Uuid, Option<VerdictRow>>,
+    versions: HashMap<VersionKey, Option<Arc<Version>>>,
+}
+
+impl<'a> Reader<'a> {
+    /// `upcoming` are the submissions that will be read, in that order. Reading others is only slower.
+    pub fn new(session: Session<'a>, upcoming: VecDeque<Uuid>) -> Reader<'a> {
+        Reader { session, upcoming, page: HashMap::new(), versions: HashMap::new() }
+    }
+
+    /// `None` if retention has deleted the submission.
+    pub async fn read(&mut self, id: Uuid) -> Outcome<Option<Reported>> {
+        if !self.page.contains_key(&id) {
+            while self.upcoming.pop_front().is_some_and(|next| next != id) {}
+            let ids = Vec::from_iter(iter::once(id).chain(self.upcoming.iter().copied()).take(PAGE));
+            let session = self.session;
+            let rows = operate_again(async || session.store(verdicts::read(session.pool, session.tenant, &ids)).await);
+            let rows = rows.await?;
+            self.page = ids.into_iter().zip(rows).collect();
+        }
+        Ok(self.page.remove(&id).flatten().map(|mut submission| {
+            let report = submission.report.take().and_then(|text| text.parse().ok()).unwrap_or_default();
+            Reported { submission, report }
+        }))
+    }
+
+    pub async fn feedback(&mut self, reported: Option<Reported>) -> Outcome<Option<Feedback>> {
+        let Some(reported) = reported else { return Ok(None) };
+        let current = self.version(VersionKey::CurrentOf(reported.submission.problem_id.clone())).await?;
+        let judged_with = match reported.submission.problem_version {
+            Some(id) if current.as_ref().is_some_and(|current| current.id == id) => current.clone(),
+            Some(id) => self.version(VersionKey::Id(id)).await?,
+            None => None,
+        };
+        Ok(Some(feedback_of(reported, judged_with.as_deref(), current.as_deref())))
+    }
+
+    async fn version(&mut self, key: VersionKey) -> Outcome<Option<Arc<Version>>> {
+        if let Some(known) = self.versions.get(&key) {
+            return Ok(known.clone());
+        }
+        let session = self.session;
+        let read = async || {
+            let connection = &mut *session.pool.get().await?;
+            match &key {
+                VersionKey::Id(id) => problems::version(connection, *id).await,
+                VersionKey::CurrentOf(problem) => problems::numbered(connection, session.tenant, problem, None).await,
+            }
+        };
+        let version = operate_again(async || session.store(read()).await).await?.map(Arc::new);
+        if self.versions.len() >= VERSIONS_MAX {
+            self.versions.clear();
+        }
+        self.versions.insert(key, version.clone());
+        Ok(version)
+    }
+}
+
+fn feedback_of(reported: Reported, judged_with: Option<&Version>, current: Option<&Version>) -> Feedback {
+    let mut details = Details::of(&reported.report);
+    if let Some(version) = judged_with {
+        details.name_cases(&version.definition.cases);
+    }
     // A later upload without `--open` has made all cases but the samples secret.
-    let is_closed = current.as_ref().is_some_and(|version| !version.details.is_open);
-    let is_public = |index: usize| match &judged_with {
+    let is_closed = current.is_some_and(|version| !version.details.is_open);
+    let is_public = |index: usize| match judged_with {
         Some(version) if is_closed => version.details.samples.contains(&index),
         Some(version) => version.details.is_public(index),
         None => false,
@@ -47,17 +119,17 @@ pub async fn read(session: Session<'_>, id: Uuid) -> Outcome<Option<Feedback>> {
             *case = secret_case(case.verdict);
         }
     }
-    if let Some(version) = judged_with.as_ref().filter(|version| is_closed || !version.details.is_open)
+    if let Some(version) = judged_with.filter(|version| is_closed || !version.details.is_open)
         && version.definition.judging.is_interactive()
     {
         remove_interactors_texts(&mut details, version);
     }
     // A later upload may have made the files secret.
-    let has_secret_files = judged_with.iter().chain(&current).any(hides_output);
+    let has_secret_files = judged_with.into_iter().chain(current).any(hides_output);
     if has_secret_files {
         remove_output(&mut details);
     }
-    Ok(Some(Feedback { submission: journey.submission, details, has_secret_files }))
+    Feedback { submission: reported.submission, details, has_secret_files }
 }
 
 /// Even the name of a case, or the time that it took, can reveal its input.

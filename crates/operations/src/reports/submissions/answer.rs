@@ -99,7 +99,9 @@ impl SubmissionAnswer {
             excluded: row.excluded_at.is_some(),
             progress: live_attempt(journey).and_then(|attempt| attempt.cases),
         };
-        details.name_cases(journey);
+        if let Some(version) = &journey.problem {
+            details.name_cases(&version.cases);
+        }
         SubmissionAnswer {
             version: status.version(),
             progress: status.progress,

@@ -1,7 +1,6 @@
 //! The details of a verdict, read from the judge's report, and who may see which of them.
 
 use judge_relay_judging::job::result::{CheckerFailure, EXPLANATIONS_MAX, ExceededLimit, Explanation, TeamMessage};
-use judge_relay_store::reports::journey::Journey;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
@@ -86,8 +85,8 @@ impl Details {
     }
 
     /// Gives the cases of a submission's current verdict the names that they have in the uploaded problem.
-    pub fn name_cases(&mut self, journey: &Journey) {
-        for (case, name) in self.cases.iter_mut().zip(journey.problem.iter().flat_map(|version| &version.cases)) {
+    pub fn name_cases(&mut self, names: &[String]) {
+        for (case, name) in self.cases.iter_mut().zip(names) {
             case.name = Some(name.clone());
         }
     }

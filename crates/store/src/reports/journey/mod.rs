@@ -1,6 +1,7 @@
 //! Reads a submission with its whole history, for the API, the CLI and the dashboard. The callers interpret the rows.
 
 pub mod judgings;
+pub mod verdicts;
 
 use std::sync::Arc;
 
