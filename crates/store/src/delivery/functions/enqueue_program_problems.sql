@@ -7,7 +7,8 @@ begin
     return (
         select jsonb_agg(jsonb_build_object('argument', argument, 'path', '$.' || argument, 'rule', rule)) from (values
             ('language', case when language is null then 'must be given'
-                              when language !~ '^[ -~]{1,64}$' or language ~ '["\\]'
+                              -- A bounded repetition in the pattern would take ten times as long.
+                              when length(language) > 64 or language !~ '^[ -~]+$' or language ~ '["\\]'
                               then 'must be 1 to 64 ASCII characters without quotes or backslashes, such as cpp' end),
             ('source', case when source is null then 'must be given'
                             when octet_length(source) > 262144 then 'must have at most 262144 bytes (256 KiB)' end),
