@@ -115,3 +115,22 @@ async fn pages_show_the_rest_without_their_statistics() {
         assert!(problem.status == 200 && problem.text.contains(part), "{part}: {problem:?}");
     }
 }
+
+#[tokio::test]
+async fn an_exclusion_skips_the_other_accepts_of_its_user_and_writes_one_row_of_deltas() {
+    let database = TestDatabase::fresh().await;
+    add_submissions(&database, "course", 3_000).await;
+    let accept_all = "update submissions set verdict = 'accepted', counted_verdict = 'accepted', user_id = 'ann'";
+    database.execute(accept_all).await;
+    database.execute("set enable_seqscan = off; set plan_cache_mode = force_generic_plan; begin").await;
+    let blocks = async || {
+        let fetched = "select sum(pg_stat_get_xact_blocks_fetched(indexrelid))
+                       from pg_index where indrelid = 'accepted_submissions'::regclass";
+        database.row(fetched).await.parse::<u64>().unwrap()
+    };
+    let before = blocks().await;
+    database.execute("update submissions set excluded_at = now() where idempotency_key like '7__'").await;
+    assert!((100..1_000).contains(&(blocks().await - before)));
+    assert_eq!(database.row("select count(*) from accepted_submissions where not counts").await, "100");
+    assert_eq!(database.row("select cardinality(submits) from counter_moves").await, "100");
+}

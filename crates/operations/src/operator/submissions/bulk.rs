@@ -7,7 +7,7 @@ use judge_relay_store::delivery::transitions::Withdrawn;
 use judge_relay_store::operator::cancel;
 use judge_relay_store::operator::exclusions::{self, ExclusionChange};
 use judge_relay_store::operator::redrive::{self, Redriven, TOGETHER_MAX};
-use judge_relay_store::reports::selection::{self as store, Selection, narrowing};
+use judge_relay_store::reports::selection::{self as store, Selection, StateRow, narrowing};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -197,7 +197,8 @@ async fn apply<T>(
         return Ok(ManyOrPreview::Preview(PreviewAnswer::of(preview, None, None)));
     }
     let limit = i64::try_from(TOGETHER_MAX).unwrap_or(i64::MAX);
-    let page = session.store(store::page(session.pool, session.tenant, &selection, after, limit)).await?;
+    let page =
+        session.store(store::page_of::<StateRow>(session.pool, session.tenant, &selection, after, limit)).await?;
     let ids: Vec<SubmissionId> =
         page.rows.iter().filter(|row| selection.commands(row.state)).map(|row| SubmissionId(row.id)).collect();
     let has_conditions = !Selection { ids: None, state: requested_state, ..selection.clone() }.is_everything();

@@ -17,8 +17,7 @@ with item as (
         {ids}::uuid[], {unused_generations}::int[], {event_ids}::uuid[], {are_excluded}::bool[],
         {are_disqualified}::bool[]
     ) as given (id, generation, event_id, is_excluded, is_disqualified)
-    join submissions s using (id)
-    where s.id = any({ids})
+    cross join lateral (select state, verdict from submissions where id = given.id offset 0) s
 ),
 
 changed as (

@@ -1,11 +1,12 @@
 //! Lists the selected submissions, newest first, with keyset pagination by id.
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::submission::State;
 use uuid::Uuid;
 
 use super::windows::Range;
 use super::{Scan, Selection};
-use crate::db::sql::{Sql, decoded, sql_file};
+use crate::db::sql::{Sql, decoded, row, sql, sql_file};
 use crate::reports::journey::SubmissionRow;
 use crate::{Pool, StoreResult};
 
@@ -45,6 +46,31 @@ impl ListedRow for SubmissionRow {
     }
 }
 
+row! {
+    /// All that a bulk command needs to know about a match.
+    pub struct StateRow {
+        pub id: Uuid,
+        pub state: State,
+    }
+}
+
+impl ListedRow for StateRow {
+    fn id(&self) -> Uuid {
+        self.id
+    }
+
+    async fn load(
+        connection: &mut AsyncPgConnection,
+        tenant: &str,
+        selection: &Selection,
+        range: Range,
+        limit: i64,
+    ) -> StoreResult<Vec<StateRow>> {
+        let matching = selection.matching(tenant, range, Scan::Newest);
+        Ok(sql!("select s.id, s.state from ({matching}) s limit {limit}", matching, limit).load(connection).await?)
+    }
+}
+
 /// The `with` queries `languages` and `problems`, for a statement whose rows are in `page`.
 pub(crate) fn page_names(tenant: &str) -> Sql<'_> {
     sql_file!("page_names.sql", tenant)
@@ -72,7 +98,7 @@ pub async fn page(
 }
 
 /// Like [`page`], for any kind of row.
-pub(crate) async fn page_of<Row: ListedRow>(
+pub async fn page_of<Row: ListedRow>(
     pool: &Pool,
     tenant: &str,
     selection: &Selection,
