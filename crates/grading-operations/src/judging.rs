@@ -23,7 +23,7 @@ use judge_relay_operations::common::retry::{again, operate_again};
 use judge_relay_operations::delivery::submissions::from_file;
 use judge_relay_operations::delivery::submissions::submit::Receipt;
 use judge_relay_operations::operator::submissions::single::{self, SetExcluded};
-use judge_relay_operations::reports::results::feedback::Reader;
+use judge_relay_operations::reports::results;
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::operator::exclusions::{self, ExclusionChange};
@@ -192,7 +192,7 @@ impl HandIn<'_> {
             result.doubts = run.time.spend(|| self.doubts(&best, download, &run.extensions)).await?;
             if run.options.with_feedback {
                 let bytes_max = run.options.limits.feedback_bytes / total;
-                let mut reader = Reader::new(run.session, VecDeque::new());
+                let mut reader = results::feedback::Reader::new(run.session, VecDeque::new());
                 let reported = reader.read(best.id).await?;
                 result.feedback = feedback::read(&mut reader, reported, &best, problem, bytes_max).await?;
             }
