@@ -1,6 +1,6 @@
 //! Reads what verifications and other submissions have shown about the problem's current version.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use judge_relay_grading::grades::evidence::{Evidence, Solution};
 use judge_relay_grading::projects::driver_errors::DriverFiles;
@@ -20,6 +20,9 @@ use super::store::{confirmations, standings};
 use super::stored::GradingKey;
 use super::verdicts;
 use super::verification::Verified;
+
+/// How many of a problem's newest submissions are searched for one that proves a driver. The first few usually do.
+const SEARCHED_SUBMISSIONS: [i64; 2] = [100, 20_000];
 
 pub(super) async fn read(
     session: Session<'_>,
@@ -42,29 +45,31 @@ pub(super) async fn read(
     models.extend(missing.map(unjudged));
     let with_driver = |language: &str| Some((language.to_owned(), driver_of(definition, language)?.to_owned()));
     let drivers: BTreeMap<String, String> = languages().into_iter().filter_map(with_driver).collect();
-    // The accepted languages only serve to prove a driver, and finding them scans the problem's history.
-    let accepted = if drivers.is_empty() {
-        Vec::new()
-    } else {
-        again(async || standings::passed_languages(pool, tenant, &version.problem_id, version.id).await).await?
-    };
     let filter = key.result_filter();
-    // Likewise, the students only matter without a model solution.
+    // The students only matter without a model solution.
     let students = if models.is_empty() {
         again(async || standings::count_students(pool, tenant, &filter, version.id).await).await?
     } else {
         Default::default()
     };
-    Ok(Evidence {
+    let mut evidence = Evidence {
         case_names: definition.cases.clone(),
         drivers,
-        accepted_languages: accepted.iter().map(|language| canonical_language(language)).collect(),
+        accepted_languages: BTreeSet::new(),
         students: usize::try_from(students.judged).unwrap_or_default(),
         accepted_students: usize::try_from(students.accepted).unwrap_or_default(),
         models,
         obstacles: verified.obstacles,
         confirmed: again(async || confirmations::read(pool, key, version.id).await).await?,
-    })
+    };
+    for newest in SEARCHED_SUBMISSIONS {
+        if evidence.proves_every_driver() {
+            break;
+        }
+        let read = async || standings::passed_languages(pool, tenant, &version.problem_id, version.id, newest).await;
+        evidence.accepted_languages = again(read).await?.iter().map(|language| canonical_language(language)).collect();
+    }
+    Ok(evidence)
 }
 
 /// The language of the sources that the problem includes with a program in this language.

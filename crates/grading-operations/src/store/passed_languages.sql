@@ -1,4 +1,4 @@
--- Returns the languages in which a version with this one's fingerprint has accepted one of the newest submissions.
+-- Returns the languages in which a version with this one's fingerprint has accepted one of the `newest` submissions.
 
 with spellings as (
     select distinct request_language(r.body) as name
@@ -8,7 +8,7 @@ with spellings as (
         from submissions
         where tenant = any(array[{tenant}]) and problem_id = {problem_id}
         order by tenant, id desc
-        limit 20000
+        limit {newest}
     ) s
     cross join lateral (
         select body, problem_version

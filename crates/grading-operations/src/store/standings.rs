@@ -93,8 +93,14 @@ pub async fn checker_failures(pool: &Pool, id: Uuid, generation: i32) -> StoreRe
 }
 
 /// As the submissions name them.
-pub async fn passed_languages(pool: &Pool, tenant: &str, problem_id: &str, version: Uuid) -> StoreResult<Vec<String>> {
-    let statement = sql_file!("passed_languages.sql", tenant, problem_id, version);
+pub async fn passed_languages(
+    pool: &Pool,
+    tenant: &str,
+    problem_id: &str,
+    version: Uuid,
+    newest: i64,
+) -> StoreResult<Vec<String>> {
+    let statement = sql_file!("passed_languages.sql", tenant, problem_id, version, newest);
     Ok(statement.load(&mut pool.get().await?).await?)
 }
 

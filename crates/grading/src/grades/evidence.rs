@@ -16,7 +16,7 @@ pub struct Evidence {
     pub case_names: Vec<String>,
     /// For each language in which the problem includes sources, the language of that driver. PyPy can use Python's.
     pub drivers: BTreeMap<String, String>,
-    /// The languages in which this version has accepted a submission. Only needed if there are drivers.
+    /// The languages in which this version has accepted a submission, as far as they're needed to prove the drivers.
     pub accepted_languages: BTreeSet<String>,
     /// The number of the course's students whom this version has judged, and the number that it has accepted. Only
     /// needed if there's no model solution.
@@ -75,12 +75,19 @@ impl Evidence {
         of_models.chain(&self.accepted_languages).any(|language| self.driver_of(language) == Some(driver))
     }
 
-    /// Whether a current result depends on a driver that no model solution proves, so that other submissions matter.
-    pub fn has_driver_without_model(&self, graded: &[Graded]) -> bool {
-        let accepted = self.models.iter().filter(|model| model.is_accepted());
-        let proven = BTreeSet::from_iter(accepted.filter_map(|model| self.driver_of(&model.language)));
+    pub fn proves_every_driver(&self) -> bool {
+        self.drivers.values().all(|driver| self.has_accepted_with(driver))
+    }
+
+    /// Whether a current result depends on a driver that neither a model solution nor one of these results proves. Only
+    /// then do the verdicts of other courses matter.
+    pub fn depends_on_other_submissions(&self, graded: &[Graded]) -> bool {
         let current = graded.iter().filter(|one| one.is_current());
-        current.filter_map(|one| self.driver_of(&one.language)).any(|driver| !proven.contains(driver))
+        let of_models = self.models.iter().filter(|model| model.is_accepted()).map(|model| &model.language);
+        let accepted = of_models.chain(current.clone().filter(|one| one.is_accepted()).map(|one| &one.language));
+        let proven = BTreeSet::from_iter(accepted.filter_map(|language| self.driver_of(language)));
+        let mut drivers = current.filter_map(|one| self.driver_of(&one.language));
+        drivers.any(|driver| !proven.contains(driver) || !self.has_accepted_with(driver))
     }
 
     pub fn unchecked(&self, graded: &[Graded]) -> Unchecked {

@@ -6,6 +6,7 @@ use super::class::{Class, column, download, files_of};
 use crate::harness::app::{Processes, TestApp};
 use crate::harness::cases::run_cases;
 use crate::harness::course::course_site;
+use crate::harness::database::until;
 use crate::harness::problems::zip_of;
 
 const IN_PYTHON: &str = "def twice(n): return 2 * n";
@@ -32,6 +33,7 @@ async fn a_driver_is_checked_in_its_language() {
             &feedback_has_the_exception_without_the_drivers_lines,
             &a_wrong_signature_breaks_a_verified_driver,
             &python_does_not_vouch_for_the_c_driver,
+            &only_a_class_without_an_accept_follows_other_courses,
         ],
     )
     .await;
@@ -132,4 +134,14 @@ async fn python_does_not_vouch_for_the_c_driver(site: &TestApp<Processes>) {
     assert_eq!(report["doubted_cases"][0]["case"]["name"], "large");
     assert_eq!(column(&report, "needs_teacher"), json!([&[false][..], &[true; 10]].concat()));
     assert_eq!(report["unchecked"], json!({"expected_outputs": false, "drivers": ["c"]}));
+}
+
+/// Every verdict of a problem queues a review of the gradings with `has_unchecked_driver`.
+async fn only_a_class_without_an_accept_follows_other_courses(site: &TestApp<Processes>) {
+    let class = Class::new(site, &[PYTHON_DRIVER]).await;
+    let follows = format!("select has_unchecked_driver from gradings where problem_id = '{}'", class.id);
+    class.grade(&download("a.py", &["def twice(n): return 0"]), "").await;
+    until(&site.database.client, &follows, "t").await;
+    class.grade(&download("a.py", &[IN_PYTHON]), "").await;
+    until(&site.database.client, &follows, "f").await;
 }

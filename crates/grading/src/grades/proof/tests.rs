@@ -75,6 +75,17 @@ fn without_a_model_one_in_ten_must_be_accepted() {
 }
 
 #[test]
+fn a_class_that_proves_its_own_drivers_ignores_other_courses() {
+    let mut evidence = with_drivers(&[("python", Some(Accepted))]);
+    let class = batch(&[("pypy", WRONG), ("c", WRONG), ("c", RIGHT)]).graded;
+    assert!(!evidence.proves_every_driver() && evidence.depends_on_other_submissions(&class));
+    evidence.accepted_languages = ["c".to_owned()].into();
+    assert!(evidence.proves_every_driver() && !evidence.depends_on_other_submissions(&class));
+    assert!(evidence.depends_on_other_submissions(&class[..2]));
+    assert!(!evidence.depends_on_other_submissions(&class[..1]));
+}
+
+#[test]
 fn a_driver_withholds_only_the_grades_in_its_language() {
     let mut class = batch(&[("c", HALF), ("pypy", HALF), ("java", HALF)]);
     let mut evidence = with_drivers(&[("python", Some(Accepted)), ("c", Some(CompileError))]);
