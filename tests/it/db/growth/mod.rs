@@ -8,6 +8,7 @@ mod history;
 mod plans;
 mod rejudges;
 mod results;
+mod search;
 mod upgrades;
 
 use self::history::{History, Measurement, STATUS};
