@@ -37,6 +37,8 @@ struct Entry {
     pattern: String,
     /// It matches the names of solutions, such as `accepted/a.py`.
     names: Regex,
+    /// The pattern up to its first wildcard. It rules out most names far faster than the expression.
+    start: String,
     permitted: Option<Vec<Label>>,
     required: Option<Vec<Label>>,
     score: Option<(Points, Points)>,
@@ -64,6 +66,10 @@ pub struct Expected {
 }
 
 impl Entry {
+    fn matches(&self, name: &str) -> bool {
+        name.starts_with(&self.start) && self.names.is_match(name)
+    }
+
     fn has_rule(&self) -> bool {
         self.permitted.is_some() || self.required.is_some() || self.score.is_some()
     }
@@ -81,6 +87,7 @@ impl Expectations {
             let mut settings = file.inner(&pattern)?;
             let entry = Entry {
                 names: names_matching(&pattern)?,
+                start: pattern.trim_end_matches('/').chars().take_while(|one| !matches!(one, '*' | '{')).collect(),
                 pattern,
                 permitted: verdicts(&mut settings, "permitted")?,
                 required: verdicts(&mut settings, "required")?,
@@ -112,7 +119,7 @@ impl Expectations {
 
     /// For the solution with this name, which is in `folder`.
     pub fn of(&self, folder: &str, name: &str) -> Expected {
-        let matching = Vec::from_iter(self.entries.iter().filter(|entry| entry.names.is_match(name)));
+        let matching = Vec::from_iter(self.entries.iter().filter(|entry| entry.matches(name)));
         let timing = matching.iter().filter_map(|entry| entry.timing).max();
         let is_in_accepted = folder == Label::Accepted.as_str();
         let is_timed = timing.map_or(is_in_accepted, |timing| timing != Timing::Exempt);

@@ -40,6 +40,7 @@ fn a_folders_name_replaces_its_rule_and_a_pattern_adds_to_it() {
 fn patterns_match_whole_names() {
     for (pattern, expected) in [
         ("own", "own/a.c own/a.py own/ab.py"),
+        ("own/a.c/", "own/a.c"),
         ("own/a.{c,py}", "own/a.c own/a.py"),
         ("'*/a.py'", "own/a.py owner/a.py"),
         ("'o*py'", ""),
