@@ -72,8 +72,7 @@ impl Schedule {
     ) {
         let contest = self.contest(self.free_slots(capacity), demands);
         let mut assignment = Assignment { contest, demands, caches, newcomers: BTreeMap::new() };
-        let mut running = self.slots().count();
-        while self.job_window.has_room(running)
+        while self.job_window.has_room(self.order.held_slots())
             && let Some(number) = self.order.next(&mut assignment.contest)
         {
             let demand = &demands[&number];
@@ -91,9 +90,7 @@ impl Schedule {
                     |other, placement: &_| demand.placement.is_like(placement) && !homes.contains_key(&other);
                 self.awaiting_link.insert(number);
                 self.awaiting_link.extend(assignment.contest.withdraw(is_alike));
-                continue;
             }
-            running += 1;
         }
     }
 

@@ -5,7 +5,7 @@
 //! only wait for the network gets no slot; see `link`.
 //!
 //! A [plan](Schedule::plan) visits all jobs, so most steps [start without one](Schedule::continue_job), and with many
-//! jobs [one plan serves several changes](Schedule::pause_after_plan).
+//! jobs [one plan serves several changes](Schedule::wait_for_plan).
 //!
 //! A lane can take more than its share of the slots if no other lane wants them. However, another lane's job may
 //! already be on its way. If it arrives within `INTERRUPTIBLE_FOR`, it interrupts the running case, which is rerun
@@ -44,10 +44,13 @@ const TIME_SLICE: Duration = Duration::from_secs(1);
 const INTERRUPTIBLE_FOR: Duration = Duration::from_secs(1);
 /// A user stays slow for this long after the end of a slow job.
 const SLOW_FOR: Duration = Duration::from_secs(60);
-/// The pause after a plan has a millisecond for each so many jobs.
+/// The short pause after a plan has a millisecond for each so many jobs.
 const JOBS_PER_PAUSE_MS: usize = 20;
+const SHORT_PAUSE_MAX: Duration = Duration::from_millis(200);
+/// The pause is this many times as long until as small a part of the running jobs has changed.
+const LONG_PAUSE_FACTOR: u32 = 8;
 /// With thousands of jobs, a slot can sit idle for this long.
-const PAUSE_MAX: Duration = Duration::from_millis(200);
+const LONG_PAUSE_MAX: Duration = Duration::from_millis(600);
 /// Even a lagging judger gives slots to this many jobs.
 const RUNNING_MIN: usize = 256;
 
@@ -120,8 +123,12 @@ pub struct Schedule {
     link: Link,
     /// The jobs that the last plan has refused a free slot, because the link has no room for them.
     awaiting_link: BTreeSet<JobNumber>,
-    /// By sandbox: the slots that may be lent, and that no job there can use.
+    /// By sandbox: the slots that may be lent, and that no job there can use. One that's being cleared has no entry.
     spare_slots: BTreeMap<String, usize>,
+    /// The lanes in which the last plan has left a job waiting.
+    waiting_lanes: BTreeSet<Rc<str>>,
+    /// How many jobs have arrived, have ended or have stopped for a plan since the last one.
+    changes: usize,
     /// Those who have a job, or are slow.
     users: HashMap<UserName, Rc<User>>,
     /// The last [`Job::turn`] that was given out.
@@ -137,14 +144,16 @@ struct User {
     /// How many of them hold a slot.
     slots: Cell<usize>,
     slow_until: Cell<Duration>,
+    /// None of them has an earlier turn.
+    first_turn: Cell<u64>,
     class: Cell<Class>,
 }
 
 struct Job {
     lane: Rc<str>,
     user: Rc<User>,
-    /// Its place in the queue of jobs that have not begun.
-    turn: u64,
+    /// Its [turn](Job::turn) when it arrived.
+    arrival: u64,
     has_begun: bool,
     /// Whether it makes its user slow.
     is_slow: bool,
@@ -177,6 +186,8 @@ impl Default for Schedule {
             link: Link::default(),
             awaiting_link: BTreeSet::new(),
             spare_slots: BTreeMap::new(),
+            waiting_lanes: BTreeSet::new(),
+            changes: 0,
             users: HashMap::new(),
             last_turn: 0,
             now: Duration::ZERO,
@@ -187,6 +198,11 @@ impl Default for Schedule {
 impl Job {
     fn class(&self) -> Class {
         self.user.class.get()
+    }
+
+    /// Its place in the queue of jobs that have not begun.
+    fn turn(&self) -> u64 {
+        self.arrival.max(self.user.first_turn.get())
     }
 
     fn release_slot(&mut self, order: &mut Order) {
@@ -223,12 +239,13 @@ impl Slot {
 impl Schedule {
     pub fn add(&mut self, number: JobNumber, origin: &Origin) {
         self.last_turn += 1;
+        self.changes += 1;
         let name = Rc::new([origin.lane.clone(), origin.tenant.clone(), origin.user.clone()]);
         let user = self.users.entry(Rc::clone(&name)).or_insert_with(|| Rc::new(User { name, ..User::default() }));
         let job = Job {
             lane: self.order.set_weight(&origin.lane, origin.weight),
             user: Rc::clone(user),
-            turn: self.last_turn,
+            arrival: self.last_turn,
             has_begun: false,
             is_slow: false,
             slot: None,
@@ -240,10 +257,9 @@ impl Schedule {
     pub fn remove(&mut self, number: JobNumber) {
         let Some(mut ended) = self.jobs.remove(&number).filter(|job| job.has_begun) else { return };
         ended.release_slot(&mut self.order);
-        for job in self.jobs.values_mut().filter(|job| Rc::ptr_eq(&job.user, &ended.user)) {
-            self.last_turn += 1;
-            job.turn = self.last_turn;
-        }
+        self.changes += 1;
+        self.last_turn += 1;
+        ended.user.first_turn.set(self.last_turn);
     }
 
     /// Notes that a job has timed out, or has needed a whole sandbox.
@@ -273,27 +289,41 @@ impl Schedule {
 
     /// Renews the grant of a job one of whose steps has ended, if a plan would leave it its slot. Visits no other job.
     pub fn continue_job(&mut self, now: Duration, number: JobNumber, demand: &Demand<'_>) -> Continuation {
-        let Some(Job { slot: Some(slot), user, .. }) = self.jobs.get_mut(&number) else {
-            return Continuation::AwaitsPlan;
-        };
-        let Some(spare) = self.spare_slots.get_mut(&slot.sandbox) else { return Continuation::AwaitsPlan };
+        let continuation = self.renew_grant(now, number, demand).unwrap_or(Continuation::AwaitsPlan);
+        self.changes += usize::from(continuation == Continuation::AwaitsPlan);
+        continuation
+    }
+
+    fn renew_grant(&mut self, now: Duration, number: JobNumber, demand: &Demand<'_>) -> Option<Continuation> {
+        let job = self.jobs.get_mut(&number)?;
+        // A user's only slot goes back to them, unless another lane takes it.
+        let beats_lane = |lane: &Rc<str>| *lane == job.lane && job.user.slots.get() == 1;
+        let has_no_rival = self.waiting_lanes.iter().all(beats_lane) && !self.order.is_out_of_turn(job);
+        let slot = job.slot.as_mut()?;
+        let spare = self.spare_slots.get_mut(&slot.sandbox)?;
         slot.start_slice_if_prepared(now, demand);
-        let keeps_slot = slot.suits(demand) && (demand.is_in_step || slot.is_in_slice(now));
-        if !keeps_slot || self.now < user.slow_until.get() {
-            return Continuation::AwaitsPlan;
+        let would_return = has_no_rival && demand.placement.accepts(&slot.sandbox);
+        let keeps_slot = slot.suits(demand) && (demand.is_in_step || slot.is_in_slice(now) || would_return);
+        if !keeps_slot || self.now < job.user.slow_until.get() {
+            return None;
         }
         // While a slot is spare, the neighbours have all that they can use.
         let may_be_needed = *spare == 0;
         let available = slot.borrowed + *spare;
         slot.borrowed = demand.further_cases.min(available);
         *spare = available - slot.borrowed;
-        if may_be_needed && *spare > 0 { Continuation::RunsAndReturnsSlot } else { Continuation::Runs }
+        Some(if may_be_needed && *spare > 0 { Continuation::RunsAndReturnsSlot } else { Continuation::Runs })
     }
 
-    /// How long changes should be collected for the next plan. The pause grows as the cost of a plan does, so plans
-    /// take the same small share of the time with any number of jobs, up to [`PAUSE_MAX`].
-    pub fn pause_after_plan(&self) -> Duration {
-        Duration::from_millis((self.jobs.len() / JOBS_PER_PAUSE_MS) as u64).min(PAUSE_MAX)
+    /// How long to collect changes before asking again. Zero if the next plan may begin, `paused` after the last one.
+    ///
+    /// The pause grows as the cost of a plan does, so plans take the same small share of the time with any number of
+    /// jobs. It's longer while it holds up only a few of the jobs that could run.
+    pub fn wait_for_plan(&self, paused: Duration) -> Duration {
+        let short = Duration::from_millis((self.jobs.len() / JOBS_PER_PAUSE_MS) as u64).min(SHORT_PAUSE_MAX);
+        let holds_up_few = self.changes * (LONG_PAUSE_FACTOR as usize) < self.order.held_slots();
+        let pause = if holds_up_few { (short * LONG_PAUSE_FACTOR).min(LONG_PAUSE_MAX) } else { short };
+        pause.saturating_sub(paused).min(short)
     }
 
     /// Distributes the slots anew, after a change of the jobs or sandboxes. A job without a demand gets none.
@@ -301,6 +331,7 @@ impl Schedule {
         self.order.advance(now.saturating_sub(self.now), capacity.values().sum());
         self.advance_windows(now.saturating_sub(self.now), caches);
         self.now = now;
+        self.changes = 0;
         self.classify();
         self.move_starved_jobs(capacity, demands, caches);
         let homes = self.release_slots(demands);
@@ -312,7 +343,7 @@ impl Schedule {
     }
 
     fn advance_windows(&mut self, time: Duration, caches: &dyn Caches) {
-        self.job_window.advance(time, self.overload.is_lagging, self.slots().count());
+        self.job_window.advance(time, self.overload.is_lagging, self.order.held_slots());
         self.count_link_use(caches);
         self.link.advance(time, self.overload);
         self.awaiting_link.clear();
@@ -343,7 +374,7 @@ impl Schedule {
     /// Frees the slots of the jobs that are between two steps and past their time slice. They compete for them again.
     fn release_slots(&mut self, demands: &Demands<'_>) -> Homes {
         let mut homes = Homes::new();
-        for (number, job) in &mut self.jobs {
+        for (number, job) in self.jobs.iter_mut().filter(|(_, job)| job.slot.is_some()) {
             let (Some(slot), Some(demand)) = (&mut job.slot, demands.get(number)) else {
                 job.release_slot(&mut self.order);
                 continue;
@@ -430,7 +461,8 @@ impl Schedule {
 
     fn use_idle_slots(&mut self, capacity: &Capacity<'_>, demands: &Demands<'_>) {
         let mut by_sandbox: BTreeMap<&str, Vec<_>> = capacity.keys().map(|name| (*name, Vec::new())).collect();
-        let with_demand = self.jobs.iter_mut().filter_map(|(number, job)| job.slot.as_mut().zip(demands.get(number)));
+        let with_demand =
+            self.jobs.iter_mut().filter_map(|(number, job)| Some((job.slot.as_mut()?, demands.get(number)?)));
         for (slot, demand) in with_demand {
             if let Some(taken) = by_sandbox.get_mut(slot.sandbox.as_str()) {
                 taken.push((slot, demand));
@@ -439,18 +471,25 @@ impl Schedule {
         self.spare_slots.clear();
         for (sandbox, mut taken) in by_sandbox {
             neighbours::clear_for_lone_job(&mut taken, self.now);
-            self.spare_slots.insert(sandbox.to_owned(), neighbours::lend(&mut taken, capacity[sandbox]));
+            let spare = neighbours::lend(&mut taken, capacity[sandbox]);
+            if !taken.iter().any(|(slot, _)| slot.awaits_neighbours) {
+                self.spare_slots.insert(sandbox.to_owned(), spare);
+            }
         }
     }
 
     fn record_claims(&mut self, capacity: &Capacity<'_>, demands: &Demands<'_>) {
+        self.waiting_lanes.clear();
         for (number, job) in &self.jobs {
             let claim = match &job.slot {
                 Some(slot) if slot.neighbours == Neighbours::None => {
                     Claim::Holds { slots: capacity.get(slot.sandbox.as_str()).copied().unwrap_or(1) }
                 }
                 Some(_) => Claim::Holds { slots: 1 },
-                None if demands.get(number).is_some_and(|demand| !demand.placement.usable.is_empty()) => Claim::Waits,
+                None if demands.get(number).is_some_and(|demand| !demand.placement.usable.is_empty()) => {
+                    self.waiting_lanes.insert(Rc::clone(&job.lane));
+                    Claim::Waits
+                }
                 None => continue,
             };
             self.order.claim(job, claim);

@@ -156,6 +156,11 @@ impl Order {
         job.user.slots.update(|slots| slots - 1);
     }
 
+    /// How many jobs hold a slot.
+    pub fn held_slots(&self) -> usize {
+        self.lanes.values().map(|lane| lane.slots).sum()
+    }
+
     pub fn claim(&mut self, job: &Job, claim: Claim) {
         let Some(lane) = self.lanes.get_mut(&job.lane) else { return };
         self.lane_shares.claim(&job.lane, lane.weight, claim);
@@ -214,7 +219,7 @@ impl Order {
                 number,
                 user: Rc::clone(&job.user),
                 has_begun: job.has_begun,
-                turn: job.turn,
+                turn: job.turn(),
                 class_lead: lane.class_shares.lead(&job.class()),
                 user_lead: (job.class() == Class::Slow).then(|| lane.slow_user_shares.lead(&job.user.name)),
                 placement,

@@ -19,24 +19,29 @@ impl JobScheduler {
     /// Has the slots distributed anew: at once, or when the pause after the last plan ends. A drain has no
     /// pauses, because it ends as soon as no job holds a slot.
     pub(super) fn request_plan(&mut self, ctx: &mut Context<Self>) {
-        let wait = self.pause_end.saturating_duration_since(Instant::now());
-        match self.plan_timer {
-            Some(_) => {}
-            None if wait.is_zero() || self.is_draining => self.dispatch_all(),
-            None => self.plan_timer = Some(ctx.run_later(wait, |scheduler, _| scheduler.dispatch_all())),
+        if self.plan_timer.is_some() {
+            return;
         }
+        let wait = self.schedule.wait_for_plan(self.planned_at.elapsed());
+        if wait.is_zero() || self.is_draining {
+            return self.dispatch_all();
+        }
+        self.plan_timer = Some(ctx.run_later(wait, |scheduler, ctx| {
+            scheduler.plan_timer = None;
+            scheduler.request_plan(ctx);
+        }));
     }
 
     pub(super) fn dispatch_all(&mut self) {
         self.plan();
         let mut starting = Vec::new();
+        let mut kept_clear = BTreeSet::new();
         for (number, open) in &mut self.jobs {
             let grant = self.schedule.grant(*number);
             let steps = open.follow(grant);
             starting.extend(grant.map(|_| (*number, steps)));
+            kept_clear.extend(open.sandbox.as_ref().filter(|_| open.judging.neighbours() != Neighbours::Any));
         }
-        let sensitive = self.jobs.values().filter(|open| open.judging.neighbours() != Neighbours::Any);
-        let kept_clear: BTreeSet<_> = sensitive.filter_map(|open| open.sandbox.as_ref()).collect();
         let now = Instant::now();
         for (name, state) in &mut self.sandboxes {
             if let Some(route) = &state.runner.route {
@@ -49,7 +54,7 @@ impl JobScheduler {
             self.start_steps(number, steps);
         }
         self.plan_timer = None;
-        self.pause_end = Instant::now() + self.schedule.pause_after_plan();
+        self.planned_at = Instant::now();
     }
 
     /// Continues a job one of whose steps has ended.
@@ -78,7 +83,7 @@ impl JobScheduler {
         let may_borrow = self.settings.options.parallel_cases;
         let mut able = AbleSandboxes::among(&self.sandboxes);
         let admitted = self.jobs.iter().filter(|(_, open)| !self.is_draining || open.updates.has_started());
-        let admitted = admitted.filter(|(_, open)| self.can_use_slot(open));
+        let admitted = admitted.filter(|(_, open)| self.transfers.is_empty() || self.can_use_slot(open));
         let demands: Demands<'_> =
             admitted.map(|(number, open)| (*number, open.demand(&mut able, Purpose::Plan, may_borrow))).collect();
         let is_lagging = self.lag.is_lagging();

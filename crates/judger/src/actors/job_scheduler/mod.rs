@@ -50,7 +50,7 @@ use crate::settings::Settings;
 use crate::tasks::Tasks;
 use crate::test_data::{TestData, Unavailable};
 
-/// How often due updates are sent, and how often a plan is made at least.
+/// How often due updates are sent, and how often a plan is requested at least.
 const TICK: Duration = Duration::from_millis(200);
 /// How many ids of ended jobs are remembered, so that a repeated request starts nothing.
 const ENDED_MAX: usize = 10_000;
@@ -73,9 +73,9 @@ pub struct JobScheduler {
     schedule: Schedule,
     /// The zero of the schedule's clock.
     created: Instant,
-    /// The earliest time for the next plan.
-    pause_end: Instant,
-    /// Set while a plan waits for that time.
+    /// When the last plan ended.
+    planned_at: Instant,
+    /// Set while a plan waits for the end of the pause.
     plan_timer: Option<SpawnHandle>,
     steps: Tasks<EndedStep>,
     lag: Lag,
@@ -113,7 +113,7 @@ impl JobScheduler {
             link_use: SlotUse::default(),
             schedule: Schedule::default(),
             created: Instant::now(),
-            pause_end: Instant::now(),
+            planned_at: Instant::now(),
             plan_timer: None,
             steps: Tasks::default(),
             lag: Lag::default(),

@@ -5,6 +5,8 @@ mod placement;
 mod simulation;
 mod waste;
 
+use std::time::Duration;
+
 use judge_relay_judging::job::Origin;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -171,16 +173,30 @@ fn every_job_ends_whatever_happens() {
 }
 
 #[test]
-fn cases_in_a_slice_need_no_plan() {
+fn a_job_needs_a_plan_only_after_its_slice_and_with_a_rival() {
     for slots in SLOTS {
-        let mut simulation = Simulation::new(slots);
-        for user in 0..2 * slots {
-            simulation.submit(Program { cases: 1_000, case_ms: 10, ..correct("default", user) });
+        for (waiting_lane, has_one_user, has_rival) in [
+            (None, true, false),
+            (Some("default"), false, false),
+            (Some("default"), true, slots > 1),
+            (Some("rejudge"), false, true),
+        ] {
+            let mut simulation = Simulation::new(slots);
+            let long = |lane, user| Program { cases: 1_000, case_ms: 10, ..correct(lane, user) };
+            for user in 0..slots {
+                simulation.submit(long("default", if has_one_user { 0 } else { user }));
+            }
+            simulation.run_for(1);
+            if let Some(lane) = waiting_lane {
+                simulation.submit(long(lane, ANN));
+            }
+            simulation.run_for(1);
+            let plans = simulation.plans;
+            simulation.run_for(COMPILE_MS + 997);
+            assert_eq!(simulation.plans, plans);
+            simulation.run_for(1);
+            assert_eq!(simulation.plans > plans, has_rival, "{slots} slots, {waiting_lane:?}, {has_one_user}");
         }
-        simulation.run_for(COMPILE_MS + 999);
-        assert_eq!(simulation.plans, 1);
-        simulation.run_for(1);
-        assert_eq!(simulation.plans, 2);
     }
 }
 
@@ -198,8 +214,27 @@ fn only_many_jobs_delay_a_plan() {
     for (jobs, pause_ms) in [(19, 0), (20, 1), (256, 12), (4_000, 200), (4_020, 200)] {
         let mut schedule = Schedule::default();
         (0..jobs).for_each(|number| schedule.add(number, &Origin::default()));
-        assert_eq!(schedule.pause_after_plan().as_millis(), pause_ms);
+        assert_eq!(schedule.wait_for_plan(Duration::ZERO).as_millis(), pause_ms);
     }
+}
+
+#[test]
+fn a_plan_waits_longer_while_few_jobs_have_changed() {
+    let mut simulation = Simulation::new(64);
+    let submit = |simulation: &mut Simulation, jobs| {
+        for user in 0..jobs {
+            simulation.submit(correct("default", user));
+        }
+    };
+    submit(&mut simulation, 400);
+    simulation.run_for(1);
+    let waits = |schedule: &Schedule| {
+        [20, 100, 150, 160].map(|ms| schedule.wait_for_plan(Duration::from_millis(ms)).as_millis())
+    };
+    submit(&mut simulation, 7);
+    assert_eq!(waits(&simulation.schedule), [20, 20, 10, 0]);
+    submit(&mut simulation, 1);
+    assert_eq!(waits(&simulation.schedule), [0; 4]);
 }
 
 #[test]

@@ -83,7 +83,7 @@ pub struct Simulation {
     pub idle_ms: u64,
     cached: Cached,
     needs_plan: bool,
-    schedule: Schedule,
+    pub schedule: Schedule,
     installed: Capacity<'static>,
     working: Capacity<'static>,
     jobs: BTreeMap<JobNumber, Job>,
