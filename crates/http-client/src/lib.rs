@@ -30,6 +30,8 @@ const KEEP_ALIVE: Duration = Duration::from_secs(1);
 /// heng-controller closes idle connections after five seconds, and a POST on one that it is closing has an unknown outcome.
 /// This still lets a poll in every second keep its connection.
 const TRUSTED_KEEP_ALIVE: Duration = Duration::from_secs(2);
+/// go-judge never closes an idle connection, and the number that it needs changes with every case.
+const SANDBOX_KEEP_ALIVE: Duration = Duration::from_secs(10);
 /// Tries for one connection through a load balancer. They begin within four seconds.
 const BALANCED_TRIES: usize = 16;
 
@@ -50,16 +52,19 @@ pub fn http_client(
 
 /// A client for a server that the operator has named, at any address. `connect_limit` is as in [`http_client`].
 pub fn trusted_client(connect_limit: Duration, tls: Arc<rustls::ClientConfig>) -> HttpClient {
-    trusted_client_within(AddressPolicy::any(), connect_limit, tls)
+    pooled(
+        connector::connector(AddressPolicy::any(), connect_limit, tls, resolve, Failover::default()),
+        TRUSTED_KEEP_ALIVE,
+    )
 }
 
-/// Like [`trusted_client`], but only for the addresses that the policy allows.
-pub fn trusted_client_within<RequestBody: Body<Data = Bytes> + Send>(
+/// Like [`trusted_client`], for go-judge at the addresses that the policy allows.
+pub fn sandbox_client<RequestBody: Body<Data = Bytes> + Send>(
     policy: AddressPolicy,
     connect_limit: Duration,
     tls: Arc<rustls::ClientConfig>,
 ) -> HttpClient<RequestBody> {
-    pooled(connector::connector(policy, connect_limit, tls, resolve, Failover::default()), TRUSTED_KEEP_ALIVE)
+    pooled(connector::connector(policy, connect_limit, tls, resolve, Failover::default()), SANDBOX_KEEP_ALIVE)
 }
 
 /// Like [`trusted_client`], for a command that may send only one request: `connect_limit` begins after the lookup.

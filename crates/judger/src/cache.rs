@@ -84,14 +84,16 @@ impl<V> Entries<V> {
 
     /// Makes the key's entry the newest one, and creates it if it is missing.
     fn touch(&mut self, key: &str) -> Rc<Mutex<Option<V>>> {
-        let (value, bytes) = match self.remove(key) {
-            Some(entry) => (entry.value, entry.bytes),
-            None => (Rc::default(), ENTRY_BYTES_MIN),
-        };
         let last_use = self.keys_by_last_use.last_key_value().map_or(0, |(newest, _)| newest + 1);
-        self.by_key.insert(key.to_owned(), Entry { value: Rc::clone(&value), bytes, last_use });
+        if let Some(entry) = self.by_key.get_mut(key) {
+            let key = self.keys_by_last_use.remove(&std::mem::replace(&mut entry.last_use, last_use));
+            self.keys_by_last_use.extend(key.map(|key| (last_use, key)));
+            return Rc::clone(&entry.value);
+        }
+        let value = Rc::default();
+        self.by_key.insert(key.to_owned(), Entry { value: Rc::clone(&value), bytes: ENTRY_BYTES_MIN, last_use });
         self.keys_by_last_use.insert(last_use, key.to_owned());
-        self.bytes += bytes;
+        self.bytes += ENTRY_BYTES_MIN;
         value
     }
 

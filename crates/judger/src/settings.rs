@@ -7,7 +7,7 @@ use std::{fs, thread};
 
 use actix::ArbiterHandle;
 use anyhow::{Context, anyhow, bail, ensure};
-use judge_relay_http_client::{HttpClient, balanced_client, http_client, resolve, trusted_client_within};
+use judge_relay_http_client::{HttpClient, balanced_client, http_client, resolve, sandbox_client};
 use judge_relay_protocol::webhook::address::{AddressPolicy, ByTenant, parse_ranges};
 use url::Url;
 
@@ -70,15 +70,15 @@ impl Settings {
         };
         let client = service_client(Some(SILENCE_LIMIT));
         let patient_client = service_client(None);
-        let sandbox_client = || trusted_client_within(AddressPolicy::new(&nearby, &[]), LONGEST_WAIT, Arc::clone(&tls));
+        let go_judge_client = || sandbox_client(AddressPolicy::new(&nearby, &[]), LONGEST_WAIT, Arc::clone(&tls));
         let parent = options.work_dir.clone().unwrap_or_else(std::env::temp_dir);
         let data = std::env::var_os("JUDGE_RELAY_DATA").map(PathBuf::from);
         let folder = WorkFolder::of_installation(&parent, data.as_deref())
             .with_context(|| format!("--work-dir: cannot make a folder in {}", parent.display()))?;
 
         let access = Arc::new(Access {
-            client: sandbox_client(),
-            transfer_client: sandbox_client(),
+            client: go_judge_client(),
+            transfer_client: go_judge_client(),
             transfer_thread,
             token: sandbox_token,
             allows_unsafe: options.allow_unsafe_go_judge,

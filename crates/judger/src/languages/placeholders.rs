@@ -16,7 +16,9 @@ impl Placeholders<'_> {
         if !template.contains('{') {
             return template.to_owned();
         }
-        self.values.iter().fold(template.to_owned(), |text, (name, value)| text.replace(&format!("{{{name}}}"), value))
+        self.values.iter().fold(template.to_owned(), |text, (name, value)| {
+            if text.contains(name) { text.replace(&format!("{{{name}}}"), value) } else { text }
+        })
     }
 
     /// An argument is left out if it becomes empty, or names `{online_judge}` where that has no value.
@@ -35,6 +37,9 @@ impl Placeholders<'_> {
 pub fn with_sources(command: &[String], sources: &[String]) -> Vec<String> {
     let is_plain = |source: &String| source.chars().all(|one| one.is_ascii_alphanumeric() || "._-+/".contains(one));
     let expand = |argument: &String| {
+        if !argument.contains('{') {
+            return vec![argument.clone()];
+        }
         if argument == SOURCE {
             return sources.to_vec();
         }

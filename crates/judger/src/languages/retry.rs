@@ -142,8 +142,8 @@ impl Request<'_> {
 }
 
 fn may_fail_by_macro(text: &str) -> bool {
-    let harmless = OPENS_OWN_FILES.as_ref().map_or(0, |pattern| pattern.find_iter(text).count());
-    text.matches(ONLINE_JUDGE).count() > harmless
+    let harmless = || OPENS_OWN_FILES.as_ref().map_or(0, |pattern| pattern.find_iter(text).count());
+    text.contains(ONLINE_JUDGE) && text.matches(ONLINE_JUDGE).count() > harmless()
 }
 
 #[cfg(test)]

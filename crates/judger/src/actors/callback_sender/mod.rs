@@ -21,7 +21,6 @@ use judge_relay_http_client::HttpClient;
 use judge_relay_judging::job::result::{Finish, Update};
 use judge_relay_protocol::judger_status::{Challenge, ServiceProbe};
 use judge_relay_protocol::link::{FailedTries, FailedTry, Link, LinkFailure, ServiceResponse};
-use serde_json::json;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 use url::Url;
@@ -59,7 +58,7 @@ impl Callback {
             job: job.spec.id,
             log_ids: job.log_ids.clone(),
             url: job.update_url.clone(),
-            body: json!(update).to_string().into(),
+            body: serde_json::to_vec(update).unwrap_or_default().into(),
             is_finish: false,
         }
     }
@@ -69,7 +68,7 @@ impl Callback {
             job: job.spec.id,
             log_ids: job.log_ids.clone(),
             url: job.finish_url.clone(),
-            body: json!(finish).to_string().into(),
+            body: serde_json::to_vec(finish).unwrap_or_default().into(),
             is_finish: true,
         }
     }

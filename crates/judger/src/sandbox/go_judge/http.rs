@@ -10,7 +10,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{BodyExt, Full, StreamBody};
 use hyper::body::{Body, Frame, Incoming};
-use hyper::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, RANGE};
+use hyper::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, HOST, HeaderValue, RANGE};
 use hyper::http::request::Builder;
 use hyper::{Method, Request, Response, StatusCode};
 use tokio::sync::oneshot;
@@ -46,12 +46,12 @@ impl GoJudge {
         &self,
         method: Method,
         path: &str,
-        json: Option<String>,
+        json: Option<Vec<u8>>,
         limit: Duration,
     ) -> Result<Bytes, SandboxError> {
         let mut request = self.request(method, path);
         if json.is_some() {
-            request = request.header(CONTENT_TYPE, "application/json");
+            request = request.header(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         }
         let body = Full::from(json.unwrap_or_default()).map_err(io::Error::other).boxed_unsync();
         timeout_excluding_stalls(limit, self.exchange(0).call(request, body))
@@ -91,9 +91,10 @@ impl GoJudge {
     }
 
     fn request(&self, method: Method, path: &str) -> Builder {
-        let request = Request::builder().method(method).uri(format!("http://{}{path}", self.address));
+        let uri = ["http://", &self.authority, path].concat();
+        let request = Request::builder().method(method).uri(uri).header(HOST, &self.authority);
         match &self.access.token {
-            Some(token) => request.header(AUTHORIZATION, format!("Bearer {token}")),
+            Some(token) => request.header(AUTHORIZATION, ["Bearer ", token].concat()),
             None => request,
         }
     }

@@ -49,7 +49,8 @@ pub struct Access {
 }
 
 pub struct GoJudge {
-    address: SocketAddr,
+    /// Its address and port.
+    authority: String,
     access: Arc<Access>,
     responses: Arc<Activity>,
     files: Arc<Mutex<Files>>,
@@ -135,7 +136,7 @@ impl Sandbox for GoJudge {
 impl GoJudge {
     pub fn new(address: SocketAddr, access: Arc<Access>) -> GoJudge {
         GoJudge {
-            address,
+            authority: address.to_string(),
             access,
             responses: Arc::default(),
             files: Arc::default(),

@@ -56,7 +56,7 @@ struct PipeEnd {
 }
 
 /// The body of `POST /run`.
-pub fn body(commands: &[Command<'_>], connections: &[Connection], core: Option<usize>) -> serde_json::Result<String> {
+pub fn body(commands: &[Command<'_>], connections: &[Connection], core: Option<usize>) -> serde_json::Result<Vec<u8>> {
     // Only the proxy can drain a pipe. A wrapper that read on would keep the other side from getting the end of its
     // input, because go-judge holds a command's output open until the command ends.
     let pipe = |Connection { writer, reader, kind }: &Connection| {
@@ -64,7 +64,9 @@ pub fn body(commands: &[Command<'_>], connections: &[Connection], core: Option<u
         Pipe { r#in: end(writer), out: end(reader), proxy: *kind == Pipes::Drained }
     };
     let cmd = commands.iter().map(|command| encoded(command, core)).collect();
-    serde_json::to_string(&Run { cmd, pipe_mapping: connections.iter().map(pipe).collect() })
+    let mut body = Vec::with_capacity(1024);
+    serde_json::to_writer(&mut body, &Run { cmd, pipe_mapping: connections.iter().map(pipe).collect() })?;
+    Ok(body)
 }
 
 fn encoded<'a>(command: &'a Command<'_>, core: Option<usize>) -> EncodedCommand<'a> {
