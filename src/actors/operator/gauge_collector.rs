@@ -13,19 +13,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use judge_relay_base::telemetry::{METRICS, Metrics, by_label};
-use judge_relay_operations::reports::status::{Facts, NoticeCode};
+use judge_relay_operations::reports::status::{Facts, JudgingFacts, NoticeCode};
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::{Availability, elapsed};
 use judge_relay_protocol::stall::{Stage, Stall};
 use judge_relay_store::Pool;
-use judge_relay_store::delivery::controller::status::{self, ControllerStatus};
-use judge_relay_store::delivery::instances::actors;
+use judge_relay_store::delivery::controller::status::ControllerStatus;
 use judge_relay_store::delivery::lanes::{self, LaneReport};
 use judge_relay_store::operator::dead_letters::TenantScope;
 use judge_relay_store::operator::tokens;
 use judge_relay_store::recovery::reconciliation::{self, ReconciliationCounts};
+use judge_relay_store::reports::gauges;
 use judge_relay_store::reports::open_transactions::OpenTransactions;
-use judge_relay_store::reports::{gauges, stalls};
 use judge_relay_supervision::{Progress, rest_after};
 use tokio::time::Instant;
 
@@ -75,8 +74,9 @@ pub async fn collect(engine: &Engine, metrics: &Metrics) -> anyhow::Result<Progr
         Reading { metrics, source: "notices", clear: |metrics| metrics.notices_up.set(0), is_shown: false };
     let (tables, streams, lags) =
         tokio::join!(tables(engine, metrics), streams(engine, metrics), consumer_lags(engine, metrics));
-    let gauges = tables.and(streams).and(lags);
-    let notices = notices(engine, metrics, gauges.is_ok()).await;
+    let mut judging = None;
+    let gauges = tables.map(|read| judging = Some(read)).and(streams).and(lags);
+    let notices = notices(engine, metrics, judging, gauges.is_ok()).await;
     reading.is_shown = notices.is_ok();
     gauges?;
     metrics.collector_up.set(1);
@@ -86,10 +86,19 @@ pub async fn collect(engine: &Engine, metrics: &Metrics) -> anyhow::Result<Progr
 }
 
 /// Counts the notices of the administrator's status. Without Redis's part of them, it adds notices but removes none.
-async fn notices(engine: &Engine, metrics: &Metrics, has_gauges: bool) -> anyhow::Result<()> {
+async fn notices(
+    engine: &Engine,
+    metrics: &Metrics,
+    judging: Option<JudgingFacts>,
+    has_gauges: bool,
+) -> anyhow::Result<()> {
     let whose = TenantScope { tenant: &engine.config.admin_tenant, include_unowned: true };
+    let judging = match judging {
+        Some(judging) => judging,
+        None => JudgingFacts::read(&engine.pool).await?,
+    };
     // No notice depends on the age itself.
-    let mut facts = Facts::read(&engine.pool, whose, has_gauges.then_some(0.0)).await?;
+    let mut facts = Facts::read_beside(&engine.pool, whose, has_gauges.then_some(0.0), judging).await?;
     facts.add_other_tenants(&engine.pool).await?;
     facts.stores.add_own(&engine.health, true);
     let of_redis = facts.stores.read_streams(&engine.streams).await;
@@ -179,16 +188,14 @@ fn clear_streams(metrics: &Metrics) {
     metrics.stream_oldest_seconds.reset();
 }
 
-async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
+async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<JudgingFacts> {
     let mut reading = Reading { metrics, source: "tables", clear: clear_tables, is_shown: false };
     let backlog = gauges::backlog(&engine.pool).await?;
     let webhooks = judge_relay_store::events::webhooks::endpoints::list(&engine.pool, None).await?;
     let expiring = tokens::expiring(&engine.pool, None).await?;
     let reconciliation = reconciliation::read(&engine.pool).await?;
     let counts = gauges::counts(&engine.pool).await?;
-    let controller = status::read(&engine.pool).await?;
-    let lanes = lanes::report(&engine.pool).await?;
-    let stalls = stalls::read(&engine.pool, controller.now, &actors::list(&engine.pool).await?, Some(&lanes)).await?;
+    let judging = JudgingFacts::read(&engine.pool).await?;
     // A lane or cause that no longer exists must not keep its last value.
     clear_tables(metrics);
     for row in &backlog {
@@ -215,11 +222,11 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     metrics.submissions_open.with_label_values(&["pending"]).set(reconciliation.waiting);
     metrics.submissions_open.with_label_values(&["judging"]).set(reconciliation.at_controller);
     show_reconciliation(metrics, &reconciliation);
-    show_controller(metrics, &controller);
-    show_lanes(metrics, &lanes, engine.config.pace.in_flight.cap);
-    show_stalls(metrics, &stalls.all);
+    show_controller(metrics, &judging.controller);
+    show_lanes(metrics, &judging.lanes, engine.config.pace.in_flight.cap);
+    show_stalls(metrics, &judging.stalls.all);
     reading.is_shown = true;
-    Ok(())
+    Ok(judging)
 }
 
 /// `global_cap` is the configured one. The default grows with the slots, so it limits no demand for them.

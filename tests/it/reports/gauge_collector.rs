@@ -72,6 +72,8 @@ async fn a_submission_is_counted_once_wherever_it_waits() {
 /// What was committed, and the sum of where everything is.
 async fn counts(relay: &TestApp<ByHand>) -> [i64; 2] {
     let counts = reconciliation::read(&relay.engine().pool).await.unwrap();
+    let (_, lanes_add_up) = reconciliation::check_lanes(&relay.engine().pool).await.unwrap();
+    assert!(!lanes_add_up || counts.missing() == 0, "the lanes' report hides {counts:?}");
     let ended = counts.judged + counts.parked + counts.cancelled + counts.removed;
     [counts.committed, ended + counts.waiting + counts.at_controller]
 }
@@ -87,6 +89,7 @@ async fn the_counts_reconcile_wherever_submissions_are_and_show_each_hole() {
     let cancelled = relay.submit("// verdict: ac").await;
     relay.database.cancel(cancelled).await;
     assert_eq!(counts(relay).await, [4, 4]);
+    assert!(reconciliation::check_lanes(&relay.engine().pool).await.unwrap().1, "one scan is enough");
     let metrics = Metrics::fresh();
     collect(relay.engine(), &metrics).await.unwrap();
     assert_eq!(lines(&metrics, "ledger{entry=\"committed"), ["ledger{entry=\"committed\"} 4"]);

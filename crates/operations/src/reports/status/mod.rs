@@ -7,6 +7,7 @@ mod backlog;
 mod code;
 mod declarations;
 mod incidents;
+mod judging;
 mod missed_events;
 mod notice;
 mod other_tenants;
@@ -28,16 +29,16 @@ use judge_relay_protocol::controller::judge::JudgeKind;
 use judge_relay_protocol::states::ReportedState;
 use judge_relay_store::db::clock;
 use judge_relay_store::db::migrations::releases::{self, OtherRelease};
-use judge_relay_store::delivery::controller::status::{self, ControllerStatus};
-use judge_relay_store::delivery::instances::actors::{self, ActorSnapshot, InstanceActors};
-use judge_relay_store::delivery::lanes::{self, LaneReport};
+use judge_relay_store::delivery::controller::status::ControllerStatus;
+use judge_relay_store::delivery::instances::actors::{ActorSnapshot, InstanceActors};
+use judge_relay_store::delivery::lanes::LaneReport;
 use judge_relay_store::events::quarantine;
 use judge_relay_store::events::webhooks::endpoints::{self, WebhookEndpoint};
 use judge_relay_store::operator::dead_letters::{self, DeadLetterFilter, Group, TenantScope};
 use judge_relay_store::operator::rejudge_batches::undecided::{self, Undecided};
 use judge_relay_store::operator::tokens::{self as stored_tokens, ExpiringToken};
 use judge_relay_store::operator::user_changes::{self, ChangeKind, UserChange};
-use judge_relay_store::reports::stalls::{self as stored_stalls, Stalls};
+use judge_relay_store::reports::stalls::Stalls;
 use judge_relay_store::{Pool, StoreResult, cutover};
 use serde::Serialize;
 
@@ -45,6 +46,7 @@ use self::code::NoticeCode as C;
 pub use self::code::{Harm, NoticeCode};
 use self::incidents::Subject;
 pub use self::incidents::incidents;
+pub use self::judging::JudgingFacts;
 pub use self::notice::Notice;
 pub use self::stores::{StoreFacts, code_of};
 pub use self::texts::StatusText;
@@ -114,19 +116,26 @@ pub struct Facts {
 impl Facts {
     /// Reads everything except `oldest_seconds`, which needs a scan of the backlog that the collector does anyway.
     pub async fn read(pool: &Pool, whose: TenantScope<'_>, oldest_seconds: Option<f64>) -> StoreResult<Facts> {
+        Facts::read_beside(pool, whose, oldest_seconds, JudgingFacts::read(pool).await?).await
+    }
+
+    /// The same for a caller that has just read `judging`.
+    pub async fn read_beside(
+        pool: &Pool,
+        whose: TenantScope<'_>,
+        oldest_seconds: Option<f64>,
+        judging: JudgingFacts,
+    ) -> StoreResult<Facts> {
         let open = DeadLetterFilter { is_open: Some(true), ..DeadLetterFilter::default() };
         let quarantined = quarantine::list(pool, whose.tenant, None, None, QUARANTINE_COUNTED).await?.len();
-        let processes = actors::list(pool).await?;
-        let mut controller = status::read(pool).await?;
+        let mut stores = StoreFacts::read(pool, whose, &judging).await?;
+        let JudgingFacts { mut controller, lanes, mut stalls, processes, .. } = judging;
         let all_failed_checkers = controller.failed_checkers.clone();
         controller.failed_checkers.retain(|checker| checker.tenant == whose.tenant);
         let broken: Vec<String> = controller.failed_checkers.iter().map(|checker| checker.problem_id.clone()).collect();
         let parked_by_checkers =
             if broken.is_empty() { 0 } else { dead_letters::count_spent_budgets(pool, whose.tenant, &broken).await? };
-        let lanes = lanes::report(pool).await?;
-        let mut stalls = stored_stalls::read(pool, controller.now, &processes, Some(&lanes)).await?;
         stalls.all.retain(|stall| whose.include_unowned || stall.stage.tenant().is_none_or(|one| one == whose.tenant));
-        let mut stores = StoreFacts::read(pool, whose, !processes.is_empty()).await?;
         if !stalls.all.is_empty() || processes.is_empty() || stores.stops_postgres() {
             stores.read_locks(pool, &stalls.endpoint_lockers).await?;
         }

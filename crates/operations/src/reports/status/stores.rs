@@ -23,7 +23,7 @@ use judge_relay_store::{Pool, StoreError, StoreResult};
 use judge_relay_stream::{BlockingGroup, Shortage, StreamResult, Streams};
 
 use super::notice::ranked;
-use super::{Notice, NoticeCode as C, StatusText as T, Subject};
+use super::{JudgingFacts, Notice, NoticeCode as C, StatusText as T, Subject};
 use crate::common::phrase::Argument;
 use crate::common::shell;
 use crate::delivery::health::{self, Health};
@@ -84,7 +84,8 @@ pub struct StoreFacts {
 
 impl StoreFacts {
     /// What PostgreSQL knows. Without any heartbeat it is asked whether it takes writes at all.
-    pub(super) async fn read(pool: &Pool, whose: TenantScope<'_>, has_heartbeat: bool) -> StoreResult<StoreFacts> {
+    pub(super) async fn read(pool: &Pool, whose: TenantScope<'_>, judging: &JudgingFacts) -> StoreResult<StoreFacts> {
+        let has_heartbeat = !judging.processes.is_empty();
         let mut consumers = consumer_lag::of_log(pool).await?;
         consumers.retain(|lag| whose.include_unowned || lag.tenant == whose.tenant);
         let migration_wait = waits::read(&mut *pool.get().await?).await?;
@@ -101,7 +102,11 @@ impl StoreFacts {
             consumers,
             retention: consumer_lag::retention(pool).await?,
             spilled: None,
-            loose_ends: if whose.include_unowned { loose_ends::read(pool).await? } else { LooseEnds::default() },
+            loose_ends: if whose.include_unowned {
+                loose_ends::read(pool, judging.lanes_add_up).await?
+            } else {
+                LooseEnds::default()
+            },
             missed_events: missed_events::list(pool).await?,
             shortage: Shortage::default(),
             lacks_fsync: health_checks::lacks_fsync(pool).await?,

@@ -142,10 +142,13 @@ pub(crate) fn waiting() -> Sql<'static> {
     sql_file!("waiting.sql")
 }
 
+pub(crate) fn report_sql() -> Sql<'static> {
+    sql_file!("report.sql", open_intents = open_intents(), waiting = waiting())
+}
+
 /// Lists the lanes with their load, in their configured order.
 pub async fn report(pool: &Pool) -> StoreResult<Vec<LaneReport>> {
-    let statement = sql_file!("report.sql", open_intents = open_intents(), waiting = waiting());
-    Ok(statement.load(&mut pool.get().await?).await?)
+    Ok(report_sql().load(&mut pool.get().await?).await?)
 }
 
 row! {

@@ -17,9 +17,9 @@ pub struct LooseEnds {
     pub missing_submissions: i64,
 }
 
-/// Reads the current state.
-pub async fn read(pool: &Pool) -> StoreResult<LooseEnds> {
-    let missing_submissions = reconciliation::read(pool).await?.missing();
+/// Reads the current state. `lanes_add_up` comes from [`reconciliation::check_lanes`].
+pub async fn read(pool: &Pool, lanes_add_up: bool) -> StoreResult<LooseEnds> {
+    let missing_submissions = if lanes_add_up { 0 } else { reconciliation::read(pool).await?.missing() };
     let (events_seconds, unknown_results): (f64, i64) =
         sql_file!("read.sql").get_result(&mut pool.get().await?).await?;
     Ok(LooseEnds { events_seconds, unknown_results, missing_submissions })

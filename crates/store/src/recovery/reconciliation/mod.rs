@@ -7,9 +7,12 @@ use diesel_async::{AsyncConnection, RunQueryDsl, SimpleAsyncConnection};
 use serde::Serialize;
 
 use crate::db::hidden_tenant::HiddenTenant;
-use crate::db::sql::{Sql, row, sql_file};
-use crate::delivery::lanes;
+use crate::db::sql::{Sql, row, sql, sql_file};
+use crate::delivery::lanes::{self, LaneReport};
 use crate::{Pool, StoreResult};
+
+/// The statements that count waiting submissions stop here.
+const WAITING_COUNTED: i64 = 100_000;
 
 row! {
     /// The number of submissions in each stage, from one snapshot.
@@ -43,12 +46,34 @@ impl ReconciliationCounts {
 }
 
 fn read_sql() -> Sql<'static> {
-    sql_file!("read.sql", open_intents = lanes::open_intents(), waiting = lanes::waiting())
+    sql_file!(
+        "read.sql",
+        open_intents = lanes::open_intents(),
+        waiting = lanes::waiting(),
+        totals = sql_file!("totals.sql")
+    )
 }
 
 /// Reads the counts. They include runs.
 pub async fn read(pool: &Pool) -> StoreResult<ReconciliationCounts> {
     Ok(read_sql().get_result(&mut pool.get().await?).await?)
+}
+
+/// The lanes' report, and whether it rules out [missing](ReconciliationCounts::missing) submissions. It usually does,
+/// which saves a second scan of the backlog. It doesn't while jobs are overdue or in quarantine.
+pub async fn check_lanes(pool: &Pool) -> StoreResult<(Vec<LaneReport>, bool)> {
+    let statement = sql!(
+        "select report.*, (select committed - judged - parked - cancelled - removed from ({totals}) totals)
+         from ({report}) report",
+        totals = sql_file!("totals.sql"),
+        report = lanes::report_sql()
+    );
+    let rows: Vec<(LaneReport, Option<i64>)> = statement.load(&mut pool.get().await?).await?;
+    let unfinished = rows.first().and_then(|(_, unfinished)| *unfinished);
+    let lanes: Vec<LaneReport> = rows.into_iter().map(|(lane, _)| lane).collect();
+    let waiting: i64 = lanes.iter().map(|lane| lane.waiting).sum();
+    let in_flight: i64 = lanes.iter().map(|lane| lane.in_flight).sum();
+    Ok((lanes, waiting >= WAITING_COUNTED || unfinished == Some(waiting + in_flight)))
 }
 
 /// The counts, and the part of them that is runs.

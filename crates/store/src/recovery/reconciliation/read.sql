@@ -18,16 +18,6 @@ intent as (
     from lane
     cross join lateral ({open_intents}) open
     limit 100000
-),
-
--- The deltas that fold.sql has not yet added to the totals.
-moves as (
-    select
-        coalesce(sum(committed), 0)::bigint as committed,
-        coalesce(sum(judged), 0)::bigint as judged,
-        coalesce(sum(parked), 0)::bigint as parked,
-        coalesce(sum(cancelled), 0)::bigint as cancelled
-    from ledger_moves
 )
 
 select
@@ -40,10 +30,5 @@ select
             and s.state = 'judging'
     ) as at_controller,
     (select count(*) from intent) >= 100000 as is_cut_short,
-    l.committed + m.committed as committed,
-    l.judged + m.judged as judged,
-    l.parked + m.parked as parked,
-    l.cancelled + m.cancelled as cancelled,
-    (select removed from sweeps where kind = 'submissions') as removed
-from ledger l
-cross join moves m
+    totals.*
+from ({totals}) totals
