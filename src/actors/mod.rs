@@ -8,6 +8,7 @@ mod dead_entry;
 pub mod delivery;
 mod errors;
 pub mod events;
+mod gathering;
 mod isolation;
 mod messages;
 pub mod operator;
@@ -31,6 +32,7 @@ use uuid::Uuid;
 
 use self::addresses::Addresses;
 use self::errors::ActorErrors;
+use self::gathering::Gathering;
 pub use self::messages::*;
 use self::recovery::loss_detector::Evidence;
 
@@ -56,6 +58,8 @@ pub struct Engine {
     pub health: Arc<Health>,
     /// Why the actors of the journey have last failed.
     errors: Arc<ActorErrors>,
+    /// JudgeDispatcher sets it at each count. Two of its readers take no hints, so that nothing delays their callbacks.
+    gathering: Arc<Gathering>,
     /// The OutboxPoller's latest [`Backlog`], for the HTTP server.
     pub has_backlog: Arc<AtomicBool>,
     /// The database may be a copy, so no job and no webhook is sent. Start-up sets and clears it, because an actor
@@ -82,6 +86,7 @@ impl Engine {
             evidence: Arc::new(Evidence::default()),
             health: Arc::new(Health::default()),
             errors: Arc::new(ActorErrors::default()),
+            gathering: Arc::default(),
             has_backlog: Arc::new(AtomicBool::new(false)),
             may_be_copy: Arc::new(AtomicBool::new(false)),
             logged: Arc::new(Notify::new()),

@@ -74,7 +74,7 @@ pub async fn pass(engine: &Engine, release_held: bool) -> anyhow::Result<Progres
         Some(taken) if taken >= BATCH.into() => Progress::More,
         // `None` means that another replica is appending. That replica may not see the newest event, so this actor
         // tries again soon.
-        Some(_) | None => Progress::Little(GATHER),
+        Some(_) | None => Progress::Little(GATHER + engine.gathering.pause()),
     })
 }
 

@@ -26,7 +26,7 @@ impl Publishing {
         if 2 * entries > length { 0 } else { length - entries }
     }
 
-    /// The judger's jobs, if [`Publishing::admission`] needs to know what has become of each user's.
+    /// The judger's jobs, if [`Publishing::admission`] depends on what has become of each user's.
     pub fn listing(&self) -> Option<&Listing> {
         match &self.policy {
             Policy::Listing(listing) => Some(listing),

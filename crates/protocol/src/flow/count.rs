@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use serde::Deserialize;
 use uuid::Uuid;
 
 use super::in_order;
@@ -14,14 +13,14 @@ use crate::fair_order::FairTag;
 const ANSWERED_WITHIN: Duration = Duration::from_secs(1);
 
 /// The jobs of all replicas.
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default)]
 pub struct Count {
     pub at: Time,
     /// Oldest first.
     pub jobs: Vec<CountedJob>,
 }
 
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug)]
 pub struct CountedJob {
     pub judge_id: Uuid,
     pub lane: String,

@@ -15,6 +15,7 @@ mod admission;
 mod count;
 pub mod deferral;
 pub mod faults;
+mod gathering;
 pub(crate) mod in_order;
 mod jobs;
 pub mod limit;
@@ -103,6 +104,7 @@ pub struct Flow {
     running_at_count: usize,
     cap: usize,
     limit: usize,
+    gathering: Duration,
     policy: Policy,
     /// The other replicas' share of what was free at the count. They are assumed to send as many jobs.
     sent_elsewhere: usize,
@@ -125,6 +127,7 @@ impl Flow {
             running_at_count: 0,
             cap: bounds.smallest_cap(),
             limit: bounds.limit_min,
+            gathering: Duration::ZERO,
             policy: Policy::InOrder(InOrder::default()),
             sent_elsewhere: 0,
             seen_here: 0,
@@ -196,6 +199,7 @@ impl Flow {
         let limit = if is_blind { self.cap } else { model.limit.size(count.at) };
         self.limit = limit.max(self.bounds.limit_min).min(self.cap);
         self.policy = self.enter_count(count, model, queue);
+        self.gathering = gathering::pause(count, queue.fresh_report().and_then(SystemStatus::slots).unwrap_or(0));
         self.counted_at = count.at;
         self.running_at_count = self.jobs.running();
 
@@ -234,6 +238,11 @@ impl Flow {
 impl Flow {
     pub fn limit(&self) -> usize {
         self.limit
+    }
+
+    /// How long the actors may gather work into one statement. It's zero unless many long jobs are running.
+    pub fn gathering(&self) -> Duration {
+        self.gathering
     }
 
     pub fn to_publish(&self) -> Publishing {

@@ -38,6 +38,7 @@ use tokio::time::Instant;
 pub use self::check::CallbackCheck;
 use crate::actors::addresses::Address;
 use crate::actors::delivery::result_applier::ResultApplier;
+use crate::actors::gathering::Gathering;
 use crate::actors::recovery::loss_detector::Evidence;
 use crate::actors::{ApplyResult, CallbackNews, Effect, Engine, NotStored, Stored, VerifyCallback, Wake, policy};
 
@@ -70,6 +71,7 @@ pub struct Resources {
     dispatcher: Address<Wake>,
     poller: Address<Wake>,
     evidence: Arc<Evidence>,
+    gathering: Arc<Gathering>,
     time_limits: TimeLimits,
     buffered_max: usize,
 }
@@ -84,6 +86,7 @@ impl Resources {
             dispatcher: engine.addresses.dispatcher.clone(),
             poller: engine.addresses.poller.clone(),
             evidence: Arc::clone(&engine.evidence),
+            gathering: Arc::clone(&engine.gathering),
             time_limits: TimeLimits::of(&engine.config),
             buffered_max: engine.config.callbacks.buffered_max,
         }
@@ -258,7 +261,8 @@ impl VerifierState {
                 waiting.remove(&stored.judge_id);
             }
         }
-        Ok(Progress::Little(GATHER))
+        // With the whole pause, a job that started at once could seem to have waited.
+        Ok(Progress::Little(GATHER.max(self.resources.gathering.pause() / 2)))
     }
 
     /// Applies a finish or buffers it in Redis; `Ok` says which.

@@ -20,6 +20,8 @@ use super::DispatcherState;
 const REFRESH: Duration = Duration::from_millis(250);
 /// A slow count is repeated less often, but at least this often. Only counting reveals the jobs of other replicas.
 const COUNT_AGE_MAX: Duration = Duration::from_secs(10);
+/// While the actors gather work, counts are this many of their pauses apart, because each reads all jobs in flight.
+const PAUSES_PER_COUNT: u32 = 7;
 
 /// What the last refresh has read, and when the next is due.
 #[derive(Debug, Default)]
@@ -87,7 +89,10 @@ impl DispatcherState {
             engine.addresses.reconciler.wake();
         }
         refreshed.has_jobs = !count.jobs.is_empty();
-        refreshed.count_at = Some(Instant::now() + rest_after(began.elapsed()).min(COUNT_AGE_MAX));
+        let pause = self.flow.borrow().gathering();
+        engine.gathering.set(pause);
+        let rest = rest_after(began.elapsed()).clamp(PAUSES_PER_COUNT * pause, COUNT_AGE_MAX);
+        refreshed.count_at = Some(Instant::now() + rest);
         Ok(())
     }
 }

@@ -22,7 +22,9 @@ impl OutboxPoller {
         let mut lanes = Vec::new();
         for (lane, entries) in waiting.into_iter().zip(lengths) {
             let mut users = Vec::new();
-            if let Some((name, listing)) = lane.destination.lane().zip(self.publishing.listing()) {
+            if let Some((name, listing)) = lane.destination.lane().zip(self.publishing.listing())
+                && self.publishing.refill(entries) > 0
+            {
                 users = outbox::jobs_by_user(&self.resources.pool, name, &lane.line, entries, listing).await?;
             }
             let admission = self.publishing.admission(entries, &users);

@@ -34,6 +34,7 @@ use self::event_limit::EventLimit;
 use self::pace::{Claimed, POLL_INTERVAL_MAX, Throttle};
 use crate::actors::addresses::Address;
 use crate::actors::delivery::stream_publisher::StreamPublisher;
+use crate::actors::gathering::Gathering;
 use crate::actors::periodic::{Periodic, Schedule};
 use crate::actors::{Backlog, DispatcherStatus, Engine, OutboxScanned, PublishBatch, Receives};
 
@@ -51,6 +52,7 @@ pub struct Resources {
     backlog: Address<Backlog>,
     has_backlog: Arc<AtomicBool>,
     health: Arc<Health>,
+    gathering: Arc<Gathering>,
     batch: usize,
     lease: Duration,
     in_flight: Bounds,
@@ -66,6 +68,7 @@ impl Resources {
             backlog: engine.addresses.backlog.clone(),
             has_backlog: Arc::clone(&engine.has_backlog),
             health: Arc::clone(&engine.health),
+            gathering: Arc::clone(&engine.gathering),
             batch: engine.config.pace.batch,
             lease: engine.config.pace.lease,
             in_flight: engine.config.pace.in_flight,
@@ -109,7 +112,7 @@ impl Periodic for OutboxPoller {
     async fn pass(&mut self) -> anyhow::Result<Progress> {
         let began = self.throttle.wait().await;
         let progress = self.publish_due().await?;
-        self.throttle.record(progress, began);
+        self.throttle.record(progress, began, self.resources.gathering.pause());
         Ok(progress)
     }
 }

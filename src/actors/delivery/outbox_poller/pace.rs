@@ -45,8 +45,8 @@ pub(super) fn after_batch(claimed: Claimed, published: usize, took: Duration) ->
     }
 }
 
-/// Delays the next pass while rows wait but none can be claimed. Every acknowledgement wakes the poller, and one pass
-/// is enough for many.
+/// Delays the next pass while rows wait but none can be claimed, or while the actors gather work. Every acknowledgement
+/// wakes the poller, and one pass is enough for many.
 #[derive(Default)]
 pub(super) struct Throttle {
     not_before: Option<Instant>,
@@ -62,10 +62,14 @@ impl Throttle {
     }
 
     /// Records how a pass has ended.
-    pub(super) fn record(&mut self, progress: Progress, began: Instant) {
+    pub(super) fn record(&mut self, progress: Progress, began: Instant, gathering: Duration) {
         // A pass is slow if thousands of rows are not due. The pause grows with it, to limit the load on PostgreSQL.
         let pause = (3 * began.elapsed()).clamp(BLOCKED_PAUSE_MIN, POLL_INTERVAL_MAX);
-        self.not_before = (progress == Progress::Done).then(|| Instant::now() + pause);
+        self.not_before = match progress {
+            Progress::More => None,
+            Progress::Done => Some(Instant::now() + pause.max(gathering)),
+            Progress::Little(_) | Progress::Rest(_) | Progress::Idle => Some(began + gathering),
+        };
     }
 }
 

@@ -36,6 +36,7 @@ pub(in crate::actors) use self::buffered::from_stream;
 use self::pace::{Ended, GroupCommit};
 use crate::actors::addresses::Address;
 use crate::actors::errors::ActorErrors;
+use crate::actors::gathering::Gathering;
 use crate::actors::recovery::loss_detector::Evidence;
 use crate::actors::{ApplyResult, CallbackNews, Effect, Engine, NotApplied, Wake, policy};
 
@@ -68,6 +69,7 @@ pub struct Resources {
     logged: Arc<Notify>,
     evidence: Arc<Evidence>,
     errors: Arc<ActorErrors>,
+    gathering: Arc<Gathering>,
     batch: usize,
     rules: ResultRules,
 }
@@ -87,6 +89,7 @@ impl Resources {
             logged: Arc::clone(&engine.logged),
             evidence: Arc::clone(&engine.evidence),
             errors: Arc::clone(&engine.errors),
+            gathering: Arc::clone(&engine.gathering),
             batch: pace.batch,
             rules: ResultRules { budget: pace.budget, retry: pace.retry, streak_max: pace.streak_max },
         }
@@ -156,7 +159,7 @@ impl ApplyQueue {
 
     /// Applies queued finishes, including those that arrive meanwhile.
     async fn apply_queued(&self) -> anyhow::Result<()> {
-        let pace = GroupCommit::new(self.resources.batch);
+        let pace = GroupCommit::new(self.resources.batch, self.resources.gathering.pause());
         let mut running = FuturesUnordered::new();
         let mut failure = None;
         let waiting = || self.waiting.borrow().len();

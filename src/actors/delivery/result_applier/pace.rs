@@ -16,8 +16,10 @@ const PASS_DURATION: Duration = Duration::from_secs(1);
 /// With fewer senders than this, the applier never pauses. A process of heng-controller sends one callback at a time,
 /// so a pause would slow it down.
 const SENDERS_MIN: usize = 8;
-/// The longest pause.
+/// The longest pause for senders to return.
 const PAUSE_MAX: Duration = Duration::from_millis(20);
+/// This many finishes end the pause that flow control allows. The judger sends up to twice as many concurrently.
+const GATHERED_MAX: usize = 32;
 
 /// A transaction that has ended.
 pub(super) struct Ended {
@@ -30,13 +32,15 @@ pub(super) struct Ended {
 pub(super) struct GroupCommit {
     /// So many finishes are worth a transaction at any time.
     enough: usize,
+    /// The pause that flow control allows.
+    gathering: Duration,
     until: Instant,
 }
 
 impl GroupCommit {
     /// `batch` is the most finishes in one transaction.
-    pub(super) fn new(batch: usize) -> GroupCommit {
-        GroupCommit { enough: batch / 2, until: Instant::now() + PASS_DURATION }
+    pub(super) fn new(batch: usize, gathering: Duration) -> GroupCommit {
+        GroupCommit { enough: batch / 2, gathering, until: Instant::now() + PASS_DURATION }
     }
 
     /// A second transaction may begin while one waits for the disk, but only for many finishes.
@@ -46,19 +50,22 @@ impl GroupCommit {
     }
 
     /// Pauses until three quarters of all senders are waiting, or until enough are. The pause is no longer than the
-    /// last transaction took. The caller must notify `queued` whenever `waiting` grows.
+    /// last transaction took, unless flow control allows that. The caller must notify `queued` whenever `waiting` grows.
     pub(super) async fn gather(&self, last: Ended, waiting: impl Fn() -> usize, queued: &Notify) {
         let senders = last.senders + waiting();
-        if senders < SENDERS_MIN {
-            return;
-        }
-        let target = self.enough.min(senders * 3 / 4);
+        // A pass has to end with an empty queue now and then, because only then are buffered finishes read.
+        let may_gather = !self.gathering.is_zero() && Instant::now() + 2 * self.gathering < self.until;
+        let (target, pause) = match senders {
+            _ if may_gather => (GATHERED_MAX, self.gathering),
+            ..SENDERS_MIN => return,
+            _ => (senders * 3 / 4, last.took.min(PAUSE_MAX)),
+        };
         let filled = async {
-            while waiting() < target {
+            while waiting() < target.min(self.enough) {
                 queued.notified().await;
             }
         };
-        tokio::time::timeout(last.took.min(PAUSE_MAX), filled).await.unwrap_or_default();
+        tokio::time::timeout(pause, filled).await.unwrap_or_default();
     }
 }
 
@@ -72,6 +79,10 @@ mod tests {
 
     /// The pause in ms, while one more finish comes every millisecond until there are `most`.
     async fn pause(answered: usize, waiting: usize, most: usize, took_ms: u64) -> u128 {
+        pause_of(GroupCommit::new(200, Duration::ZERO), answered, waiting, most, took_ms).await
+    }
+
+    async fn pause_of(pace: GroupCommit, answered: usize, waiting: usize, most: usize, took_ms: u64) -> u128 {
         let waiting = Cell::new(waiting);
         let queued = Notify::new();
         let began = Instant::now();
@@ -84,7 +95,6 @@ mod tests {
             std::future::pending().await
         };
         let last = Ended { senders: answered, took: Duration::from_millis(took_ms) };
-        let pace = GroupCommit::new(200);
         tokio::select! {
             () = pace.gather(last, || waiting.get(), &queued) => began.elapsed().as_millis(),
             () = send => unreachable!(),
@@ -101,6 +111,16 @@ mod tests {
     async fn the_pause_ends_when_most_senders_are_back_or_enough_wait() {
         assert_eq!(pause(12, 8, 20, 50).await, 7);
         assert_eq!(pause(200, 97, 300, 50).await, 3);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn flow_control_s_pause_ends_with_many_finishes_and_never_ends_a_pass() {
+        let pace = || GroupCommit::new(200, Duration::from_millis(100));
+        assert_eq!(pause_of(pace(), 1, 0, 10, 2).await, 100);
+        assert_eq!(pause_of(pace(), 1, 0, 64, 2).await, 32);
+        let ending = pace();
+        sleep(Duration::from_millis(900)).await;
+        assert_eq!(pause_of(ending, 1, 0, 10, 2).await, 0);
     }
 
     #[tokio::test(start_paused = true)]

@@ -17,7 +17,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// or a least speed, or waits for steps that have, so this cannot hide a job that hangs.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(5);
 /// With more started jobs, each reports its progress less often. The updates would otherwise delay the results.
-const JOBS_AT_FULL_RATE: usize = 200;
+const JOBS_AT_FULL_RATE: usize = 50;
 
 pub struct Updates {
     job: Rc<AdmittedJob>,
@@ -100,7 +100,7 @@ mod tests {
 
     #[test]
     fn many_jobs_report_less_often() {
-        let intervals = [1, 200, 201, 1_000, 1_001].map(|jobs| progress_interval(jobs).as_millis());
-        assert_eq!(intervals, [1_000, 1_000, 1_005, 5_000, 5_000]);
+        let intervals = [1, 50, 51, 250, 251].map(|jobs| progress_interval(jobs).as_millis());
+        assert_eq!(intervals, [1_000, 1_000, 1_020, 5_000, 5_000]);
     }
 }

@@ -194,6 +194,14 @@ fn thousands_of_slots_are_used() {
 }
 
 #[test]
+fn slots_stay_busy_while_work_is_gathered() {
+    for (users, replicas) in [(1, 1), (20, 3), (1_000, 1)] {
+        let case = Case { judge: Kind::Judger, slots: 250, replicas, users: [0, users], judging: 5.0, ..PLAIN };
+        Case { count_every: 0.8, ..case }.expect(|found| found.busy_share >= 0.97);
+    }
+}
+
+#[test]
 fn jobs_that_cannot_start_hold_up_none() {
     for (users, broken_jobs_of_each_user, broken_problems) in [(1, 12, 1), (20, 7, 10), (20, 40, 20)] {
         for lane_cap in [None, Some(4)] {

@@ -39,6 +39,7 @@ struct Replica {
     flow: Flow,
     /// What its OutboxPoller was last told.
     publishing: Publishing,
+    published_at: Time,
     turns: Turns,
     /// Entries that it has read, and sends in the next tick.
     read: Vec<Job>,
@@ -133,6 +134,7 @@ impl World<'_> {
         let flow = Flow::new(self.case.bounds);
         let mut replica = Replica {
             publishing: flow.to_publish(),
+            published_at: self.now,
             flow,
             turns: Turns::default(),
             read: Vec::new(),
@@ -159,7 +161,10 @@ impl World<'_> {
             self.send(replica);
             self.refresh(replica, (tick + 7 * number) % case.ticks(case.count_every));
             self.read(replica);
-            (0..WEIGHTS.len()).for_each(|lane| self.publish(&replica.publishing, lane));
+            if elapsed(replica.published_at, self.now) >= replica.flow.gathering() {
+                replica.published_at = self.now;
+                (0..WEIGHTS.len()).for_each(|lane| self.publish(&replica.publishing, lane));
+            }
         }
         while let Some((_, job)) = self.lost.pop_front_if(|(sent_at, _)| elapsed(*sent_at, self.now) > LOST_AFTER) {
             self.close(job);

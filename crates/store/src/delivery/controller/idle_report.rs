@@ -16,7 +16,7 @@ pub(super) async fn unchanged_choice(
     at: Time,
 ) -> StoreResult<Option<Choice>> {
     let statement = sql!(
-        "select report, roster, evidence, clock_timestamp() as now from controller_reports
+        "select report::text, roster, evidence, clock_timestamp() as now from controller_reports
          where error is null
              and not exists (select from judge_attempts where finished_at is null)
              and not exists (select from withdrawn_jobs)"

@@ -145,8 +145,13 @@ async fn change_in<T>(
     Ok(result)
 }
 
-fn report_of(stored: Option<Value>) -> Option<SystemStatus> {
-    serde_json::from_value(stored?).ok()
+/// Reports travel as text, because one with hundreds of sandboxes is several times as slow through a [`Value`].
+fn report_of(stored: Option<String>) -> Option<SystemStatus> {
+    serde_json::from_str(&stored?).ok()
+}
+
+fn text_of(report: &SystemStatus) -> Option<String> {
+    serde_json::to_string(report).ok()
 }
 
 /// The controller's last report, however old.
@@ -161,7 +166,7 @@ pub async fn report_within(connection: &mut AsyncPgConnection, age: Duration) ->
 }
 
 pub(crate) async fn report_in(connection: &mut AsyncPgConnection) -> StoreResult<Option<SystemStatus>> {
-    Ok(report_of(controller_reports::table.select(controller_reports::report).get_result(connection).await?))
+    Ok(report_of(sql!("select report::text from controller_reports").get_result(connection).await?))
 }
 
 /// Claims the next poll for this replica, unless another poll began within the last second. Returns the last report and
@@ -172,9 +177,9 @@ pub async fn claim_poll(pool: &Pool) -> StoreResult<Option<(SystemStatus, Time)>
          where (polled_at is null
                 or polled_at not between clock_timestamp() - interval '950 ms' and clock_timestamp())
            and (select set_config('synchronous_commit', 'off', true)) is not null
-         returning report, polled_at"
+         returning report::text, polled_at"
     );
-    let mut claimed: Vec<(Option<Value>, Time)> = statement.load(&mut pool.get().await?).await?;
+    let mut claimed: Vec<(Option<String>, Time)> = statement.load(&mut pool.get().await?).await?;
     let claimed = claimed.pop().map(|(report, at)| (report_of(report).unwrap_or_default(), at));
     // The polls of an idle judger mostly write nothing, so its fresh report counts as another replica's poll.
     Ok(claimed.filter(|(report, at)| !(report.is_idle_judger() && report.is_fresh(*at))))
@@ -183,9 +188,9 @@ pub async fn claim_poll(pool: &Pool) -> StoreResult<Option<(SystemStatus, Time)>
 /// Stores what a poll found.
 pub async fn store_poll(pool: &Pool, polled: &Result<SystemStatus, String>) -> StoreResult<()> {
     let statement = sql!(
-        "update controller_reports set report = coalesce({report}, report), error = {error}
+        "update controller_reports set report = coalesce({report}::jsonb, report), error = {error}
          where (select set_config('synchronous_commit', 'off', true)) is not null",
-        report = polled.as_ref().ok().map(|report| json!(report)),
+        report = polled.as_ref().ok().and_then(text_of),
         error = polled.as_ref().err()
     );
     statement.execute(&mut pool.get().await?).await?;
@@ -241,7 +246,7 @@ pub struct Choice {
 
 row! {
     struct ReportRow {
-        report: Option<Value>,
+        report: Option<String>,
         roster: Option<Value>,
         evidence: Option<Value>,
         now: Time,
@@ -258,7 +263,7 @@ pub async fn store_judgers(pool: &Pool, poll: &Poll, at: Time) -> StoreResult<Ch
         .transaction(async |connection| {
             limit_transaction(connection).await?;
             let lock = sql!(
-                "select report, roster, evidence, clock_timestamp() as now
+                "select report::text, roster, evidence, clock_timestamp() as now
                  from (select report, roster, evidence from controller_reports for update) locked"
             );
             let ReportRow { report, roster, evidence, now } = lock.get_result(connection).await?;
@@ -274,7 +279,7 @@ pub async fn store_judgers(pool: &Pool, poll: &Poll, at: Time) -> StoreResult<Ch
                 "store_judgers.sql",
                 roster = json!(roster),
                 evidence = json!(roster.evidence),
-                report = report.as_ref().map(|new| json!(new)),
+                report = report.as_ref().and_then(text_of),
                 languages = report.as_ref().map(|new| json!(SiteLanguages::of(&new.languages)))
             );
             write.execute(connection).await?;

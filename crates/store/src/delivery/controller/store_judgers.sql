@@ -7,7 +7,7 @@ update controller_reports
 set
     roster = {roster},
     evidence = {evidence},
-    report = coalesce({report}, report),
+    report = coalesce({report}::jsonb, report),
     languages = coalesce({languages}, languages),
     polled_at = case when {report} is null then polled_at else clock_timestamp() end,
     error = case when {report} is null then error end

@@ -3,6 +3,7 @@
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::fair_order::{FairTag, Line};
 use judge_relay_protocol::flow::{Listing, UserJobs};
+use uuid::Uuid;
 
 use super::bigint;
 use crate::db::sql::{row, sql_file};
@@ -11,9 +12,9 @@ use crate::{Pool, StoreResult};
 row! {
     struct UserJobsRow {
         fair_tag: i64,
-        waiting: i64,
+        unsent: i64,
+        unstarted: Option<Vec<Uuid>>,
         quick_starts: i64,
-        blocked: i64,
         has_running_job: bool,
     }
 }
@@ -35,17 +36,20 @@ pub async fn jobs_by_user(
         further_intents = bigint(uncounted.further_jobs),
         since = uncounted.since,
         older = listing.affecting(line),
-        blocked = Vec::from_iter(listing.blocked.keys().copied()),
         stuck = &listing.stuck
     );
     let rows: Vec<UserJobsRow> = statement.load(&mut pool.get().await?).await?;
     let was_active = |user| listing.active_users.get(lane).is_some_and(|users| users.contains(&user));
-    let jobs = rows.into_iter().map(|row| UserJobs {
-        user: FairTag(row.fair_tag),
-        waiting: usize::try_from(row.waiting).unwrap_or_default(),
-        quick_starts: usize::try_from(row.quick_starts).unwrap_or_default(),
-        blocked: usize::try_from(row.blocked).unwrap_or_default(),
-        has_running_job: row.has_running_job || was_active(FairTag(row.fair_tag)),
+    let jobs = rows.into_iter().map(|row| {
+        let unstarted = row.unstarted.unwrap_or_default();
+        let blocked = unstarted.iter().filter(|id| listing.blocked.contains_key(id)).count();
+        UserJobs {
+            user: FairTag(row.fair_tag),
+            waiting: usize::try_from(row.unsent).unwrap_or_default() + unstarted.len() - blocked,
+            quick_starts: usize::try_from(row.quick_starts).unwrap_or_default(),
+            blocked,
+            has_running_job: row.has_running_job || was_active(FairTag(row.fair_tag)),
+        }
     });
     Ok(jobs.collect())
 }

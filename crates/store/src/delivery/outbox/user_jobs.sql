@@ -1,4 +1,5 @@
--- For each user with a recent turn in a lane: the counts of `UserJobs`, unless they are all zero.
+-- For each user with a recent turn in a lane: the counts of `UserJobs`, unless they are all zero. The caller divides
+-- the unstarted attempts into waiting and blocked ones, because thousands may be blocked.
 --
 -- It looks up single rows. The index of live attempts would be shorter to write, but beside an open `pg_dump` it keeps
 -- an entry for every attempt that has ended since.
@@ -6,7 +7,6 @@
 -- `intents`: how many of its last published intents to read at least
 -- `further_intents`: the most to read beyond these, one for each that was published after `since`
 -- `older`: attempts to read even if their intent is older
--- `blocked`: attempts that wait for a busy sandbox with their language
 -- `stuck`: attempts that are left out
 
 with turn as (
@@ -33,35 +33,29 @@ with turn as (
 
 job as (
     select
-        s.tenant, s.user_id,
-        t.published_at > clock_timestamp() - interval '1 second' and a.is_blocked is not true as is_recent,
-        (s.state = 'pending' and s.last_sequence = t.sequence or not a.has_started and not a.is_blocked) is true
-            as is_waiting,
-        a.is_blocked and not a.has_started as is_blocked,
-        a.has_started is true as has_started
+        s.tenant, s.user_id, a.judge_id, a.has_started,
+        t.published_at > (select clock_timestamp() - interval '1 second') as is_recent,
+        (s.state = 'pending' and s.last_sequence = t.sequence) is true as is_unsent
     from (select submission_id, max(sequence) as sequence, max(published_at) as published_at from turn group by 1) t
     cross join lateral (
         select tenant, user_id, lane, state, last_sequence from submissions where id = t.submission_id offset 0
     ) s
     left join lateral (
-        select
-            progress_at is not null as has_started,
-            -- A subquery is hashed once, but `any` would scan its array for each job.
-            judge_id in (select unnest({blocked}::uuid[])) as is_blocked,
-            judge_id in (select unnest({stuck}::uuid[])) as is_stuck
+        select judge_id, progress_at is not null as has_started
         from judge_attempts
         where s.state = 'judging' and submission_id = t.submission_id and finished_at is null
         offset 0
     ) a on true
-    where s.lane = {lane} and a.is_stuck is not true
+    -- A subquery is hashed once, but `any` would scan its array for each job.
+    where s.lane = {lane} and (a.judge_id in (select unnest({stuck}::uuid[]))) is not true
 )
 
 select
     user_tag(tenant, user_id) as fair_tag,
-    count(*) filter (where is_waiting) as waiting,
-    count(*) filter (where is_recent and not is_waiting) as quick_starts,
-    count(*) filter (where is_blocked) as blocked,
-    bool_or(has_started) as has_running_job
+    count(*) filter (where is_unsent) as unsent,
+    array_agg(judge_id) filter (where not has_started) as unstarted,
+    count(*) filter (where is_recent and not is_unsent and has_started is not false) as quick_starts,
+    bool_or(has_started is true) as has_running_job
 from job
 group by tenant, user_id
-having bool_or(is_waiting or is_recent or is_blocked)
+having bool_or(is_unsent or is_recent or not has_started)
