@@ -1,4 +1,5 @@
-//! The bytes of a source or a test file with their hash: in memory if they came with the request, else on disk.
+//! The bytes of a source or a test file with their hash: in memory if they're very few or came with the request,
+//! else on disk.
 
 use std::fs;
 use std::io::{self, Read, Write};
@@ -14,6 +15,9 @@ use tempfile::{NamedTempFile, TempPath};
 const CHUNK_BYTES: usize = 512 << 10;
 /// Hashing this much takes less time than handing a read to another thread.
 const QUICK_HASH_BYTES: u64 = 4 << 10;
+
+/// A file's hash and path take about as much memory as this.
+pub const IN_MEMORY_BYTES: u64 = 256;
 
 /// Cheap to clone. A file on disk is deleted with the last clone.
 #[derive(Clone)]
@@ -124,23 +128,36 @@ pub fn beginning_of(path: &Path, bytes_max: u64) -> io::Result<Bytes> {
 pub struct ContentWriter {
     file: NamedTempFile,
     hasher: Sha256,
+    /// The whole content, while it's no larger than [`IN_MEMORY_BYTES`].
+    few_bytes: Vec<u8>,
     pub size: u64,
 }
 
 impl ContentWriter {
     pub fn new(folder: &Path) -> io::Result<ContentWriter> {
         crate::work_folder::restore(folder)?;
-        Ok(ContentWriter { file: NamedTempFile::new_in(folder)?, hasher: Sha256::new(), size: 0 })
+        Ok(ContentWriter {
+            file: NamedTempFile::new_in(folder)?,
+            hasher: Sha256::new(),
+            few_bytes: Vec::new(),
+            size: 0,
+        })
     }
 
     pub fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.hasher.update(bytes);
         self.size += bytes.len() as u64;
+        if self.size <= IN_MEMORY_BYTES {
+            self.few_bytes.extend_from_slice(bytes);
+        }
         self.file.write_all(bytes)
     }
 
     pub fn finish(self) -> Content {
-        let backing = Backing::Disk(Arc::new(self.file.into_temp_path()));
+        let backing = match self.size {
+            0..=IN_MEMORY_BYTES => Backing::Memory(self.few_bytes.into()),
+            _ => Backing::Disk(Arc::new(self.file.into_temp_path())),
+        };
         Content { hash: hex::encode(self.hasher.finalize()), size: self.size, backing }
     }
 }
@@ -148,6 +165,19 @@ impl ContentWriter {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_few_bytes_need_no_file() {
+        for (size, files) in [(0, 0), (IN_MEMORY_BYTES as usize, 0), (IN_MEMORY_BYTES as usize + 1, 1)] {
+            let folder = tempfile::tempdir().unwrap();
+            let mut writer = ContentWriter::new(folder.path()).unwrap();
+            let bytes: Vec<u8> = (0..size).map(|index| index as u8).collect();
+            bytes.chunks(100).for_each(|chunk| writer.append(chunk).unwrap());
+            let content = writer.finish();
+            assert_eq!(content.beginning(1000).unwrap(), bytes);
+            assert_eq!(fs::read_dir(folder.path()).unwrap().count(), files);
+        }
+    }
 
     #[test]
     fn only_tiny_equal_bytes_are_a_copy() {

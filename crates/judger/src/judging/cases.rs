@@ -102,9 +102,11 @@ impl<'a> CaseRun<'a> {
     pub async fn run(&self) -> Result<Result<CaseOutcome, NeedsDrainedPipes>, SandboxError> {
         match &self.job.mode {
             CaseMode::Alone => alone::run(self).await.map(Ok),
-            CaseMode::Dialogue(interactor) => Dialogue::prepare(self, interactor).await?.run().await,
-            CaseMode::Managed { manager, processes } => managed::run(self, manager, *processes).await.map(Ok),
-            CaseMode::Passes { interactor, most } => passes::run(self, interactor.as_deref(), *most).await,
+            CaseMode::Dialogue(interactor) => {
+                Box::pin(async { Dialogue::prepare(self, interactor).await?.run().await }).await
+            }
+            CaseMode::Managed { manager, processes } => Box::pin(managed::run(self, manager, *processes)).await.map(Ok),
+            CaseMode::Passes { interactor, most } => Box::pin(passes::run(self, interactor.as_deref(), *most)).await,
         }
     }
 

@@ -97,12 +97,12 @@ impl CaseRun<'_> {
         // A further run only finds the cause. It changes no result, and counts only if it ends in the same way.
         let repeated = match (first.role, &self.job.mode) {
             (Role::Checker, CaseMode::Alone | CaseMode::Dialogue(_)) if first.lacks_end => {
-                self.repeat_check(outcome).await
+                Box::pin(self.repeat_check(outcome)).await
             }
             (Role::Interactor, CaseMode::Dialogue(interactor))
                 if first.lacks_end || ruling.kind == Kind::SystemRuntimeError =>
             {
-                self.repeat_dialogue(interactor).await
+                Box::pin(self.repeat_dialogue(interactor)).await
             }
             (_, CaseMode::Alone | CaseMode::Dialogue(_) | CaseMode::Managed { .. } | CaseMode::Passes { .. }) => None,
         };

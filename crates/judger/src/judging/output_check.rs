@@ -10,7 +10,7 @@ use super::compiler::Executable;
 use super::confirmation::Symptom;
 use super::rulings::{self, MESSAGE_BYTES, Ruling};
 use super::{comparison, icpc};
-use crate::content::Content;
+use crate::content::{Content, IN_MEMORY_BYTES};
 use crate::digests::Recognition;
 use crate::job::{CaseMode, ComparisonRules, OutputCheck};
 use crate::sandbox::Descriptor::{Discard, Log, Message, Read};
@@ -32,7 +32,7 @@ impl CaseRun<'_> {
                 self.compare(rules, &output, answer).await?
             }
             (Some(answer), OutputCheck::Checker(checker)) => {
-                self.check(&self.executable(checker), input, &output, answer).await?
+                Box::pin(self.check(&self.executable(checker), input, &output, answer)).await?
             }
         };
         Ok(CaseOutcome { run, output: Some(output), ruling, symptom })
@@ -62,6 +62,7 @@ impl CaseRun<'_> {
         if !is_dialogue && answer.is_tiny_copy_of(&received.bytes) {
             return Ok((Ruling::new(Kind::Accepted, "AC"), None));
         }
+        let is_quick = size.max(answer.size) <= IN_MEMORY_BYTES;
         let answer = answer.clone();
         let compare = move || -> io::Result<_> {
             let _reservation = received.reservation;
@@ -77,7 +78,11 @@ impl CaseRun<'_> {
             }
             Ok((kind, message, difference))
         };
-        let (kind, message, difference) = tokio::task::spawn_blocking(compare).await.map_err(io::Error::from)??;
+        let (kind, message, difference) = if is_quick {
+            compare()?
+        } else {
+            tokio::task::spawn_blocking(compare).await.map_err(io::Error::from)??
+        };
         let ruling = Ruling { difference, ..Ruling::new(kind, message) };
         let symptom = Symptom::of_size(size).filter(|_| ruling.kind != Kind::Accepted);
         Ok((ruling, symptom))

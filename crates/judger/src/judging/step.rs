@@ -1,5 +1,7 @@
 //! Runs one step of a job in a sandbox. A step changes nothing in its job, so its future may be dropped at any time.
 //!
+//! The rarer parts are boxed, because every case would otherwise copy a future as large as the largest of them.
+//!
 //! JobScheduler aborts a step when the job is canceled, when the sandbox dies or when another job needs the slot.
 
 use std::collections::BTreeSet;
@@ -146,16 +148,16 @@ impl Task {
         match self.step {
             Step::MakeRoom => {
                 // If the store is full even now, no job is to blame.
-                self.runner.make_room().await.map_err(|error| SandboxError::Failed(error.to_string()))?;
+                Box::pin(self.runner.make_room()).await.map_err(|error| SandboxError::Failed(error.to_string()))?;
                 Ok(Output::RoomMade)
             }
             Step::Download => {
                 let file = self.job.spec.data.as_ref().context("the job has no data")?;
-                Ok(Output::Downloaded(data.archive(file, &self.job.reader).await.context("data")?))
+                Ok(Output::Downloaded(Box::pin(data.archive(file, &self.job.reader)).await.context("data")?))
             }
-            Step::Compile(role) => self.compile(role, data).await,
+            Step::Compile(role) => Box::pin(self.compile(role, data)).await,
             Step::Case(index) => Ok(Output::Judged { index, case: Box::new(self.judge_case(index, data).await?) }),
-            Step::Grade(_) => self.grade().await,
+            Step::Grade(_) => Box::pin(self.grade()).await,
         }
     }
 
@@ -214,7 +216,9 @@ impl Task {
             later_pass: None,
         };
         let outcome = match case_run.run().await {
-            Err(error) if is_not_executable(&error) => return self.judge_not_executable(&case_run.user).await,
+            Err(error) if is_not_executable(&error) => {
+                return Box::pin(self.judge_not_executable(&case_run.user)).await;
+            }
             outcome => outcome?,
         };
         let mut outcome = match outcome {
@@ -236,8 +240,11 @@ impl Task {
         if outcome.run.end == End::Exited(0) && outcome.symptom.is_none() {
             self.runner.recent_programs.borrow_mut().confirm(&case_run.user.compiled.file);
         }
-        let explanation =
-            if self.context.is_explained(kind) { Some(case_run.explain(index, &outcome).await?) } else { None };
+        let explanation = if self.context.is_explained(kind) {
+            Some(Box::pin(case_run.explain(index, &outcome)).await?)
+        } else {
+            None
+        };
         let checker_failure = case_run.checker_failure(index, &outcome).await?;
         // A syntax error already fails the first case, and only a problem's driver can catch it.
         let may_be_syntax = match outcome.run.end {
@@ -247,12 +254,12 @@ impl Task {
         let checks_syntax = index == 0 && may_be_syntax && decide(&run, &self.repeated) == Decision::Count;
         let mut syntax_error = None;
         if checks_syntax {
-            if let Err(error) = case_run.user.check_driver(&self.runner, &outcome.run).await {
+            if let Err(error) = Box::pin(case_run.user.check_driver(&self.runner, &outcome.run)).await {
                 // A broken interpreter refuses every driver.
-                self.runner.check_languages(self.job.programs(), false).await?;
+                Box::pin(self.runner.check_languages(self.job.programs(), false)).await?;
                 return Err(error);
             }
-            syntax_error = case_run.user.syntax_error(&self.runner, &outcome.run).await;
+            syntax_error = Box::pin(case_run.user.syntax_error(&self.runner, &outcome.run)).await;
         }
         let end = Some(outcome.run.end);
         Ok(JudgedCase { result: outcome.result(), explanation, checker_failure, syntax_error, run, end })
@@ -274,7 +281,9 @@ impl Task {
 
     async fn file(&self, name: &str, data: &TestData) -> anyhow::Result<Content> {
         match self.job.spec.files.get(name) {
-            Some(file) => data.file(file, &self.job.reader).await.with_context(|| format!("dynamic file {name}")),
+            Some(file) => {
+                Box::pin(data.file(file, &self.job.reader)).await.with_context(|| format!("dynamic file {name}"))
+            }
             None => (self.archive.as_ref().and_then(|archive| archive.get(&normalised(name)).cloned()))
                 .with_context(|| format!("a case names the file {name}, which is neither in data nor in dynamicFiles")),
         }
@@ -293,7 +302,7 @@ impl Task {
             evidence: Evidence::default(),
         };
         if let Decision::Check(check) = decide(&run, &self.repeated) {
-            let checked = self.check_sandbox(check).await;
+            let checked = Box::pin(self.check_sandbox(check)).await;
             run.evidence.check = Some(checked.inspect_err(|_| Counter::UnconfirmedFailures.count(&run.sandbox))?);
         }
         Ok(run)

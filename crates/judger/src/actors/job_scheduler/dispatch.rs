@@ -106,7 +106,7 @@ impl JobScheduler {
                 if let Some(update) = update {
                     update.await.unwrap_or(());
                 }
-                let caught = catch_item(task.run(&data)).await;
+                let caught = catch_item(Box::pin(task.run(&data))).await;
                 let result = caught.unwrap_or_else(|panic| Err(StepError::Job(anyhow!("the judger {panic}"))));
                 EndedStep { number, step, result }
             });
