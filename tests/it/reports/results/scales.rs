@@ -259,6 +259,9 @@ async fn the_upgrade_gives_a_course_the_points_of_its_first_score() {
     task.assert_result("75 100", &[0, 1]).await;
     task.database.execute("delete from problem_scales where scope_kind <> 'all'").await;
     rewind(&task.database, RESULT_RULES).await;
+    let as_json =
+        "update counted_scores set group_scores = s.group_scores from submissions s where s.id = submission_id";
+    task.database.execute(as_json).await;
     migrations::run(&task.database.stores.database_url).await.unwrap();
     let view = "select score, max_score from best_scores_now where scope_id = 'cs1'";
     assert_eq!(task.database.row(view).await, "6.5 10");
