@@ -22,7 +22,7 @@ const CATCHING: &[(&str, &[&str])] = &[
     ("grading_reviewer", &["catch_item(review::run("]),
     ("user_change_finisher", &["catch_item(user_changes::step("]),
     ("verification_runner", &["catch_item(verify::advance(", "catch_item(step(session"]),
-    ("job_scheduler", &["catch_item(task.run("]),
+    ("job_scheduler", &["catch_item(Box::pin(task.run("]),
 ];
 
 /// The files with such calls outside their actor's module.

@@ -50,7 +50,9 @@ const SHORT_PAUSE_MAX: Duration = Duration::from_millis(200);
 /// The pause is this many times as long until as small a part of the running jobs has changed.
 const LONG_PAUSE_FACTOR: u32 = 8;
 /// With thousands of jobs, a slot can sit idle for this long.
-const LONG_PAUSE_MAX: Duration = Duration::from_millis(600);
+const LONG_PAUSE_MAX: Duration = Duration::from_millis(400);
+/// The same while no job waits. The service takes a new job that needs longer to start for a sign of full slots.
+const LONG_PAUSE_MAX_WITHOUT_QUEUE: Duration = Duration::from_millis(100);
 /// Even a lagging judger gives slots to this many jobs.
 const RUNNING_MIN: usize = 256;
 
@@ -287,7 +289,7 @@ impl Schedule {
         Some(Grant { sandbox: &slot.sandbox, slots })
     }
 
-    /// Renews the grant of a job one of whose steps has ended, if a plan would leave it its slot. Visits no other job.
+    /// Renews the grant of a job one of whose steps has ended, if no other job has a claim to its slot. Visits no other job.
     pub fn continue_job(&mut self, now: Duration, number: JobNumber, demand: &Demand<'_>) -> Continuation {
         let continuation = self.renew_grant(now, number, demand).unwrap_or(Continuation::AwaitsPlan);
         self.changes += usize::from(continuation == Continuation::AwaitsPlan);
@@ -295,6 +297,7 @@ impl Schedule {
     }
 
     fn renew_grant(&mut self, now: Duration, number: JobNumber, demand: &Demand<'_>) -> Option<Continuation> {
+        let pause = self.short_pause();
         let job = self.jobs.get_mut(&number)?;
         // A user's only slot goes back to them, unless another lane takes it.
         let beats_lane = |lane: &Rc<str>| *lane == job.lane && job.user.slots.get() == 1;
@@ -303,8 +306,13 @@ impl Schedule {
         let spare = self.spare_slots.get_mut(&slot.sandbox)?;
         slot.start_slice_if_prepared(now, demand);
         let would_return = has_no_rival && demand.placement.accepts(&slot.sandbox);
-        let keeps_slot = slot.suits(demand) && (demand.is_in_step || slot.is_in_slice(now) || would_return);
-        if !keeps_slot || self.now < job.user.slow_until.get() {
+        let keeps_slot = if self.now < job.user.slow_until.get() {
+            // A slow user's slice is only as long as a pause, so that not every quick case waits for one.
+            slot.slice_end.is_some_and(|end| now + TIME_SLICE < end + pause)
+        } else {
+            demand.is_in_step || slot.is_in_slice(now) || would_return
+        };
+        if !keeps_slot || !slot.suits(demand) {
             return None;
         }
         // While a slot is spare, the neighbours have all that they can use.
@@ -318,12 +326,17 @@ impl Schedule {
     /// How long to collect changes before asking again. Zero if the next plan may begin, `paused` after the last one.
     ///
     /// The pause grows as the cost of a plan does, so plans take the same small share of the time with any number of
-    /// jobs. It's longer while it holds up only a few of the jobs that could run.
+    /// jobs. It's longer while few jobs have changed, compared with those that run.
     pub fn wait_for_plan(&self, paused: Duration) -> Duration {
-        let short = Duration::from_millis((self.jobs.len() / JOBS_PER_PAUSE_MS) as u64).min(SHORT_PAUSE_MAX);
-        let holds_up_few = self.changes * (LONG_PAUSE_FACTOR as usize) < self.order.held_slots();
-        let pause = if holds_up_few { (short * LONG_PAUSE_FACTOR).min(LONG_PAUSE_MAX) } else { short };
+        let short = self.short_pause();
+        let long_max = if self.waiting_lanes.is_empty() { LONG_PAUSE_MAX_WITHOUT_QUEUE } else { LONG_PAUSE_MAX };
+        let has_few_changes = self.changes * (LONG_PAUSE_FACTOR as usize) < self.order.held_slots();
+        let pause = if has_few_changes { (short * LONG_PAUSE_FACTOR).min(long_max).max(short) } else { short };
         pause.saturating_sub(paused).min(short)
+    }
+
+    fn short_pause(&self) -> Duration {
+        Duration::from_millis((self.jobs.len() / JOBS_PER_PAUSE_MS) as u64).min(SHORT_PAUSE_MAX)
     }
 
     /// Distributes the slots anew, after a change of the jobs or sandboxes. A job without a demand gets none.

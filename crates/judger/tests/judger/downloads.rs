@@ -231,8 +231,9 @@ fn a_deleted_work_folder_costs_a_download() {
         let parent = tempfile::tempdir().unwrap();
         let flags = ["--download-allow", "loopback", "--work-dir", parent.path().to_str().unwrap()];
         let rig = Rig::new(sandbox, "plaintext", &flags);
-        // An exact copy of the output would be accepted by its hash, without reading the deleted file.
-        let request = expecting(hashed(&rig.web.file("/file", "3\n"), "3\n"));
+        // A few bytes would stay in memory, and an exact copy of the output would be accepted by its hash.
+        let answer = format!("3{}", "\n".repeat(300));
+        let request = expecting(hashed(&rig.web.file("/file", &*answer), &answer));
         rig.expect(&request, "Accepted");
         std::fs::remove_dir_all(parent.path().read_dir().unwrap().next().unwrap().unwrap().path()).unwrap();
         rig.expect(&request, "Accepted");

@@ -1,7 +1,8 @@
 //! How long a replica may gather work before it turns to PostgreSQL.
 //!
 //! A statement for one job costs nearly as much as one for ten. While hundreds of jobs run for seconds each, their
-//! events arrive one by one, and a short pause is a small part of a job's time. Few jobs, or quick ones, never wait.
+//! events arrive one by one, and a short pause is a small part of a job's time. There's no pause unless many long jobs
+//! run, and then it applies to all lanes.
 
 use std::time::Duration;
 

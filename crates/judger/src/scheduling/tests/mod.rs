@@ -12,7 +12,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use simulation::{COMPILE_MS, HANGING_MS, Program, Simulation};
 
-use super::Schedule;
+use super::{Continuation, Demand, Placement, Schedule};
 
 const SLOTS: [usize; 3] = [1, 2, 64];
 const ANN: usize = 1_000_000;
@@ -235,6 +235,21 @@ fn a_plan_waits_longer_while_few_jobs_have_changed() {
     assert_eq!(waits(&simulation.schedule), [20, 20, 10, 0]);
     submit(&mut simulation, 1);
     assert_eq!(waits(&simulation.schedule), [0; 4]);
+}
+
+#[test]
+fn a_slow_user_s_quick_cases_share_a_pause() {
+    for (jobs, runs_for_ms) in [(19, 0), (400, 20)] {
+        let mut schedule = Schedule::default();
+        (0..jobs).for_each(|number| schedule.add(number, &Origin::default()));
+        schedule.mark_slow(0);
+        let demand =
+            || Demand { placement: Placement { usable: ["a"].into(), ..Placement::default() }, ..Demand::default() };
+        schedule.plan(Duration::ZERO, &[("a", 1)].into(), &[(0, demand())].into(), &placement::Cached::default());
+        let stops =
+            |ms: &u64| schedule.continue_job(Duration::from_millis(*ms), 0, &demand()) == Continuation::AwaitsPlan;
+        assert_eq!((0..100).find(stops), Some(runs_for_ms));
+    }
 }
 
 #[test]
