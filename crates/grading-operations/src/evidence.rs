@@ -1,9 +1,10 @@
 //! Reads what verifications and other submissions have shown about the problem's current version.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use judge_relay_grading::grades::evidence::{Evidence, Solution};
+use judge_relay_grading::grades::evidence::{Evidence, Solution, accepted_languages};
 use judge_relay_grading::projects::driver_errors::DriverFiles;
+use judge_relay_grading::projects::graded::Graded;
 use judge_relay_grading::projects::graded::CaseResult;
 use judge_relay_judging::languages::canonical_language;
 use judge_relay_judging::problem::further_files::languages;
@@ -24,11 +25,13 @@ use super::verification::Verified;
 /// How many of a problem's newest submissions are searched for one that proves a driver. The first few usually do.
 const SEARCHED_SUBMISSIONS: [i64; 2] = [100, 20_000];
 
+/// `stored` are the results of the stored grading, which prove a driver however old they are.
 pub(super) async fn read(
     session: Session<'_>,
     key: &GradingKey,
     version: &Version,
     verified: Verified,
+    stored: &[Graded],
 ) -> Outcome<Evidence> {
     let Session { pool, tenant, .. } = session;
     let definition = &version.definition;
@@ -55,7 +58,7 @@ pub(super) async fn read(
     let mut evidence = Evidence {
         case_names: definition.cases.clone(),
         drivers,
-        accepted_languages: BTreeSet::new(),
+        accepted_languages: accepted_languages(stored).cloned().collect(),
         students: usize::try_from(students.judged).unwrap_or_default(),
         accepted_students: usize::try_from(students.accepted).unwrap_or_default(),
         models,
@@ -67,7 +70,7 @@ pub(super) async fn read(
             break;
         }
         let read = async || standings::passed_languages(pool, tenant, &version.problem_id, version.id, newest).await;
-        evidence.accepted_languages = again(read).await?.iter().map(|language| canonical_language(language)).collect();
+        evidence.accepted_languages.extend(again(read).await?.iter().map(|language| canonical_language(language)));
     }
     Ok(evidence)
 }

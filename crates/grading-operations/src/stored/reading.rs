@@ -136,9 +136,9 @@ pub async fn read(session: Session<'_>, key: &GradingKey, options: &ReadOptions)
             if gradebook.is_none() && !options.confirms {
                 verifier = verifier.without_starting(version);
             }
-            evidence::read(session, key, version, verifier.finish(version).await?).await?
+            evidence::read(session, key, version, verifier.finish(version).await?, &graded).await?
         }
-        Some(version) => evidence::read(session, key, version, Default::default()).await?,
+        Some(version) => evidence::read(session, key, version, Default::default(), &graded).await?,
         None => Evidence::default(),
     };
     let version_id = version.as_ref().map(|version| version.id);

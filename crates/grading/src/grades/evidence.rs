@@ -64,6 +64,11 @@ impl Solution {
     }
 }
 
+/// The language of each result that the current version has accepted.
+pub fn accepted_languages(graded: &[Graded]) -> impl Iterator<Item = &String> {
+    graded.iter().filter(|one| one.is_current() && one.is_accepted()).map(|one| &one.language)
+}
+
 impl Evidence {
     pub(super) fn driver_of(&self, language: &str) -> Option<&str> {
         self.drivers.get(language).map(String::as_str)
@@ -82,12 +87,11 @@ impl Evidence {
     /// Whether a current result depends on a driver that neither a model solution nor one of these results proves. Only
     /// then do the verdicts of other courses matter.
     pub fn depends_on_other_submissions(&self, graded: &[Graded]) -> bool {
-        let current = graded.iter().filter(|one| one.is_current());
         let of_models = self.models.iter().filter(|model| model.is_accepted()).map(|model| &model.language);
-        let accepted = of_models.chain(current.clone().filter(|one| one.is_accepted()).map(|one| &one.language));
+        let accepted = of_models.chain(accepted_languages(graded));
         let proven = BTreeSet::from_iter(accepted.filter_map(|language| self.driver_of(language)));
-        let mut drivers = current.filter_map(|one| self.driver_of(&one.language));
-        drivers.any(|driver| !proven.contains(driver) || !self.has_accepted_with(driver))
+        let current = graded.iter().filter(|one| one.is_current());
+        current.filter_map(|one| self.driver_of(&one.language)).any(|driver| !proven.contains(driver))
     }
 
     pub fn unchecked(&self, graded: &[Graded]) -> Unchecked {
