@@ -21,11 +21,6 @@ end
 $$;
 
 alter table counted_scores add column group_results group_results;
-update counted_scores set group_results = group_results_of(group_scores), group_scores = null where group_scores is not null;
-
--- These get a column in the middle. The public views stay, and with them their grants and whatever depends on them.
-alter view result_entries rename to earlier_entries;
-alter view result_entries_scoped rename to earlier_entries_scoped;
 
 create or replace function best_result(
     scale problem_scales, scores numeric[], max_scores numeric[], groups group_results[],
@@ -192,12 +187,14 @@ $$;
 
 create or replace view result_entries as
 select
-    e.*,
+    source, tenant, contest_id, course_id, problem_id, user_id, id, e.submitted_at, arrived_at, ranked_at,
+    score, max_score, group_scores, is_accepted, is_attempt, is_unjudged,
     choice.submitted_at as chosen_submitted_at,
     choice.chosen_at,
     coalesce(choice.submission_id = e.id, false) as is_chosen,
     choice.submission_id is not null and choice.submission_id is distinct from e.id as is_replaced,
-    coalesce(choice.is_withheld, false) as is_withheld
+    coalesce(choice.is_withheld, false) as is_withheld,
+    group_results
 from (
     select
         'submission'::text as source, tenant, contest_id, course_id, problem_id, user_id, id,
@@ -244,7 +241,12 @@ left join lateral (
 
 create or replace view result_entries_scoped as
 with entry as not materialized (
-    select *, not is_replaced and not is_withheld as stands from result_entries
+    select
+        source, tenant, contest_id, course_id, problem_id, user_id, id, submitted_at, arrived_at, ranked_at,
+        score, max_score, group_scores, is_accepted, is_attempt, is_unjudged,
+        chosen_submitted_at, chosen_at, is_chosen, is_replaced, is_withheld,
+        not is_replaced and not is_withheld as stands, group_results
+    from result_entries
 )
 select 'all'::text collate "C" as scope_kind, ''::text collate "C" as scope_id, * from entry
 union all
@@ -282,62 +284,24 @@ left join problem_scales scale
 cross join best_result(scale, scores, max_scores, groups) result
 where place < 2;
 
-create or replace view first_accepts_now with (security_barrier) as
-select c.tenant, c.scope_kind, c.scope_id, c.user_id, c.problem_id,
-       case when a.overruled > 0 and a.ranked_at is null then 0 else c.accepted_count - a.overruled end as accepted_count,
-       coalesce(a.ranked_at, (
-           select min(submitted_at) from accepted_submissions_scoped s
-           where (s.tenant, s.scope_kind, s.scope_id, s.user_id, s.problem_id)
-               = (c.tenant, c.scope_kind, c.scope_id, c.user_id, c.problem_id)
-       ), c.first_accepted_at) as first_accepted_at,
-       a.submission_id,
-       coalesce(u.submitted_at < a.ranked_at, false) as earlier_unjudged,
-       a.arrived_at
-from (select tenant, scope_kind, scope_id, user_id, problem_id, sum(accepted_count)::integer as accepted_count,
-             min(first_accepted_at) as first_accepted_at
-      from (select tenant, scope_kind, scope_id, user_id, problem_id, accepted_count, first_accepted_at
-            from first_accepts
-            union all
-            select tenant, scope_kind, scope_id, user_id, problem_id, accepts, case when accepts > 0 then moved_at end
-            from counter_moves_scoped where accepts <> 0) parts
-      where coalesce(tenant = any((select readable_tenants())::text[]), true)
-      group by 1, 2, 3, 4, 5) c
-cross join lateral (
-    select
-        (count(*) filter (where not stands))::integer as overruled,
-        min(ranked_at) filter (where stands) as ranked_at,
-        min(arrived_at) filter (where stands) as arrived_at,
-        (array_agg(id order by ranked_at, id) filter (where stands))[1] as submission_id
-    from result_entries_scoped s
-    where source = 'accept'
-        and (s.tenant, s.scope_kind, s.scope_id, s.user_id, s.problem_id)
-            = (c.tenant, c.scope_kind, c.scope_id, c.user_id, c.problem_id)) a
-left join earliest_unjudged u using (tenant, scope_kind, scope_id, problem_id);
-
-create or replace view first_solves_now with (security_barrier) as
-select
-    tenant, scope_kind, scope_id, problem_id, user_id, a.id as submission_id, a.ranked_at as submitted_at,
-    coalesce(u.submitted_at < a.ranked_at, false) as earlier_unjudged, a.arrived_at
-from (select distinct on (1, 2, 3, 4) tenant, scope_kind, scope_id, problem_id, user_id, id, ranked_at, arrived_at
-      from result_entries_scoped
-      where source = 'accept' and stands and coalesce(tenant = any((select readable_tenants())::text[]), true)
-      order by 1, 2, 3, 4, ranked_at, id) a
-left join earliest_unjudged u using (tenant, scope_kind, scope_id, problem_id);
-
 -- An object stays if somebody's own view depends on it.
 do $$
-declare
-    statement text;
 begin
-    foreach statement in array array[
-        'drop view earlier_entries_scoped',
-        'drop view earlier_entries',
-        'drop function best_result(problem_scales, numeric[], numeric[], jsonb[])',
-        'alter table counted_scores drop column group_scores'
-    ] loop
-        begin
-            execute statement;
-        exception when dependent_objects_still_exist then null;
-        end;
-    end loop;
+    drop function best_result(problem_scales, numeric[], numeric[], jsonb[]);
+exception when dependent_objects_still_exist then null;
 end $$;
+
+do $$
+begin
+    -- The values of a dropped column would keep their room.
+    update counted_scores set group_results = group_results_of(group_scores), group_scores = null
+    where group_scores is not null;
+    alter table counted_scores drop column group_scores;
+exception when dependent_objects_still_exist then
+    update counted_scores set group_results = group_results_of(group_scores) where group_scores is not null;
+    perform set_config('judge_relay.warnings', concat(current_setting('judge_relay.warnings', true),
+        E'column group_scores of table counted_scores is obsolete, and empty for new scores. It stays, because a view '
+        'depends on it; read submissions.group_scores instead\n'), true);
+end $$;
+
+analyze counted_scores;

@@ -102,12 +102,44 @@ async fn migrate_intact(database: &TestDatabase) {
     let before = database.rows(&contents).await;
     migrations::run(url).await.unwrap();
     assert_eq!(database.rows(&contents).await, before);
+    let other_groups = "
+        select count(*) from counted_scores c join submissions s on s.id = c.submission_id
+        where s.group_scores -> 1 is not null and s.group_scores is distinct from (
+            select jsonb_agg(jsonb_build_object('name', name, 'score', score, 'max_score', max_score))
+            from rows from (
+                jsonb_array_elements((c.group_results).names::jsonb), unnest((c.group_results).scores),
+                unnest((c.group_results).max_scores)
+            ) as one (name, score, max_score))";
+    assert_eq!(database.row(other_groups).await, "0");
     let other_tags = format!(
         "select count(*) from outbox_events o join submissions s on s.id = aggregate_id
          where {waits} and o.fair_tag % {} <> user_tag(tenant, user_id)",
         FairTag::BEHIND
     );
     assert_eq!(database.row(&other_tags).await, "0");
+}
+
+#[tokio::test]
+async fn a_score_keeps_its_groups_without_its_submission_and_in_a_site_s_own_view() {
+    let groups = r#"[{"name": "a", "score": 0, "max_score": 40}, {"name": "b", "score": 7.5, "max_score": 60}]"#;
+    for has_view in [false, true] {
+        let database = migrated_until("20270110110752").await;
+        database
+            .execute(&format!(
+                "insert into counted_scores (tenant, problem_id, user_id, submission_id, submitted_at, score, max_score, group_scores)
+                 values ('default', 'p', 'ann', new_id(), now(), 7.5, 100, '{groups}')"
+            ))
+            .await;
+        if has_view {
+            database.execute("create view my_groups as select group_scores from counted_scores").await;
+        }
+        migrations::run(&database.stores.database_url).await.unwrap();
+        let converted = database.row("select (group_results).* from counted_scores").await;
+        assert_eq!(converted, r#"["a", "b"] {40,60} {0,7.5} {2}"#);
+        if has_view {
+            assert_eq!(database.row("select * from my_groups").await, groups);
+        }
+    }
 }
 
 #[tokio::test]

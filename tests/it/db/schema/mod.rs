@@ -61,6 +61,7 @@ fn diesel_type(postgres: &str) -> &str {
         "_int8" => "Array<Int8>",
         "_int4" => "Array<Int4>",
         "_text" => "Array<Text>",
+        "group_results" => "Record<(Text, Array<Numeric>, Array<Numeric>, Array<Int2>)>",
         other => panic!("no diesel type is known for {other}"),
     }
 }

@@ -161,7 +161,8 @@ async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> St
     let has_next = users.len() > query.limit.into();
     let last_user = users.into_iter().nth_back(1).filter(|_| has_next);
 
-    connection.batch_execute(&format!("{READ_AHEAD}; {JOIN_IN_BULK}")).await?;
+    connection.batch_execute(READ_AHEAD).await?;
+    connection.batch_execute(JOIN_IN_BULK).await?;
     let entries = query.entries(has_expired, problems_by_groups, last_user.clone());
     let cells = sql_file!("cells.sql", results = query.results(entries));
     let cells: Vec<Cell> = cells.load(connection).await?;

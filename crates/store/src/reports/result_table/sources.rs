@@ -73,7 +73,8 @@ async fn list_in(
     limit: i64,
 ) -> StoreResult<Contents> {
     let has_expired = begin_read(connection).await?;
-    connection.batch_execute(&format!("{LIST_SETTINGS}; {JOIN_IN_BULK}")).await?;
+    connection.batch_execute(LIST_SETTINGS).await?;
+    connection.batch_execute(JOIN_IN_BULK).await?;
     let mut contents = Contents::default();
     if extent == Extent::Counted || has_expired {
         let entries = query.entries(has_expired, query.problems_by_groups(connection).await?, None);

@@ -4,12 +4,14 @@
 
 create or replace view result_entries as
 select
-    e.*,
+    source, tenant, contest_id, course_id, problem_id, user_id, id, e.submitted_at, arrived_at, ranked_at,
+    score, max_score, group_scores, is_accepted, is_attempt, is_unjudged,
     choice.submitted_at as chosen_submitted_at,
     choice.chosen_at,
     coalesce(choice.submission_id = e.id, false) as is_chosen,
     choice.submission_id is not null and choice.submission_id is distinct from e.id as is_replaced,
-    coalesce(choice.is_withheld, false) as is_withheld
+    coalesce(choice.is_withheld, false) as is_withheld,
+    group_results
 from (
     select
         'submission'::text as source, tenant, contest_id, course_id, problem_id, user_id, id,

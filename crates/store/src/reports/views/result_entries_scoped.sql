@@ -3,7 +3,12 @@
 
 create or replace view result_entries_scoped as
 with entry as not materialized (
-    select *, not is_replaced and not is_withheld as stands from result_entries
+    select
+        source, tenant, contest_id, course_id, problem_id, user_id, id, submitted_at, arrived_at, ranked_at,
+        score, max_score, group_scores, is_accepted, is_attempt, is_unjudged,
+        chosen_submitted_at, chosen_at, is_chosen, is_replaced, is_withheld,
+        not is_replaced and not is_withheld as stands, group_results
+    from result_entries
 )
 select 'all'::text collate "C" as scope_kind, ''::text collate "C" as scope_id, * from entry
 union all
