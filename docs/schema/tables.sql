@@ -128,8 +128,8 @@ CREATE TABLE counted_scores (
     course_id text COLLATE "C",
     score numeric NOT NULL,
     max_score numeric NOT NULL,
-    group_scores jsonb,
     arrived_at timestamp with time zone,
+    group_results group_results,
     CONSTRAINT counted_scores_pkey PRIMARY KEY (tenant, problem_id, user_id, submission_id)
 );
 CREATE INDEX counted_scores_by_contest ON counted_scores USING btree (tenant, contest_id, user_id, problem_id) INCLUDE (score, max_score, submission_id, submitted_at) WHERE contest_id IS NOT NULL;

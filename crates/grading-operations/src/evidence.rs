@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use judge_relay_grading::grades::evidence::{Evidence, Solution, accepted_languages};
 use judge_relay_grading::projects::driver_errors::DriverFiles;
-use judge_relay_grading::projects::graded::Graded;
-use judge_relay_grading::projects::graded::CaseResult;
+use judge_relay_grading::projects::graded::{CaseResult, Graded};
 use judge_relay_judging::languages::canonical_language;
 use judge_relay_judging::problem::further_files::languages;
 use judge_relay_judging::problem::{Definition, Label};

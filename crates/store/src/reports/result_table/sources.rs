@@ -8,13 +8,14 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncC
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{JOIN_IN_BULK, PageQuery, ResultFilter, begin_read};
+use super::{PageQuery, ResultFilter, begin_read};
 use crate::db::sql::{decoded, json_row, row, sql, sql_file};
 use crate::{Pool, StoreResult};
 
 /// The timeout of a listing, as in [`LIST_SETTINGS`]. Unlike a page of the table, it reads the whole scope.
 pub const LIST_LIMIT: Duration = Duration::from_secs(60);
-const LIST_SETTINGS: &str = "set local statement_timeout = '60s'";
+/// It joins in bulk for the same reason as a page.
+const LIST_SETTINGS: &str = "set local statement_timeout = '60s'; set local enable_nestloop = off";
 /// One read ends with the request that exceeds this total.
 const READ_BYTES: i64 = 2 << 20;
 
@@ -74,7 +75,6 @@ async fn list_in(
 ) -> StoreResult<Contents> {
     let has_expired = begin_read(connection).await?;
     connection.batch_execute(LIST_SETTINGS).await?;
-    connection.batch_execute(JOIN_IN_BULK).await?;
     let mut contents = Contents::default();
     if extent == Extent::Counted || has_expired {
         let entries = query.entries(has_expired, query.problems_by_groups(connection).await?, None);
