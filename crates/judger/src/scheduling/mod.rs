@@ -304,11 +304,13 @@ impl Schedule {
         let has_no_rival = self.waiting_lanes.iter().all(beats_lane) && !self.order.is_out_of_turn(job);
         let slot = job.slot.as_mut()?;
         let spare = self.spare_slots.get_mut(&slot.sandbox)?;
+        let earlier_slice_end = slot.slice_end;
         slot.start_slice_if_prepared(now, demand);
         let would_return = has_no_rival && demand.placement.accepts(&slot.sandbox);
         let keeps_slot = if self.now < job.user.slow_until.get() {
-            // A slow user's slice is only as long as a pause, so that not every quick case waits for one.
-            slot.slice_end.is_some_and(|end| now + TIME_SLICE < end + pause)
+            // A slow user's slice is only as long as a pause, so that not every quick case waits for one. A slot
+            // that was won for the compilation has none, because it may not have counted toward the slow users' share.
+            earlier_slice_end.is_some_and(|end| now + TIME_SLICE < end + pause)
         } else {
             demand.is_in_step || slot.is_in_slice(now) || would_return
         };

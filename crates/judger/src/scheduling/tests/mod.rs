@@ -238,14 +238,32 @@ fn a_plan_waits_longer_while_few_jobs_have_changed() {
 }
 
 #[test]
+fn the_long_pause_has_a_lower_limit_without_a_queue() {
+    for (slots, pause_ms) in [(1_999, 400), (2_000, 100)] {
+        let mut schedule = Schedule::default();
+        (0..2_000).for_each(|number| schedule.add(number, &Origin::default()));
+        let demand =
+            || Demand { placement: Placement { usable: ["a"].into(), ..Placement::default() }, ..Demand::default() };
+        let demands = (0..2_000).map(|number| (number, demand())).collect();
+        schedule.plan(Duration::ZERO, &[("a", slots)].into(), &demands, &placement::Cached::default());
+        assert_eq!((0..1_000).find(|ms| schedule.wait_for_plan(Duration::from_millis(*ms)).is_zero()), Some(pause_ms));
+    }
+}
+
+#[test]
 fn a_slow_user_s_quick_cases_share_a_pause() {
-    for (jobs, runs_for_ms) in [(19, 0), (400, 20)] {
+    for (jobs, is_preparing, runs_for_ms) in [(19, false, 0), (400, false, 20), (400, true, 0)] {
         let mut schedule = Schedule::default();
         (0..jobs).for_each(|number| schedule.add(number, &Origin::default()));
         schedule.mark_slow(0);
         let demand =
             || Demand { placement: Placement { usable: ["a"].into(), ..Placement::default() }, ..Demand::default() };
-        schedule.plan(Duration::ZERO, &[("a", 1)].into(), &[(0, demand())].into(), &placement::Cached::default());
+        schedule.plan(
+            Duration::ZERO,
+            &[("a", 1)].into(),
+            &[(0, Demand { is_preparing, ..demand() })].into(),
+            &placement::Cached::default(),
+        );
         let stops =
             |ms: &u64| schedule.continue_job(Duration::from_millis(*ms), 0, &demand()) == Continuation::AwaitsPlan;
         assert_eq!((0..100).find(stops), Some(runs_for_ms));
