@@ -24,13 +24,13 @@ use super::verification::Verified;
 /// How many of a problem's newest submissions are searched for one that proves a driver. The first few usually do.
 const SEARCHED_SUBMISSIONS: [i64; 2] = [100, 20_000];
 
-/// `stored` are the results of the stored grading, which prove a driver however old they are.
+/// `graded` are the class's own results, which prove a driver however old they are.
 pub(super) async fn read(
     session: Session<'_>,
     key: &GradingKey,
     version: &Version,
     verified: Verified,
-    stored: &[Graded],
+    graded: &[&Graded],
 ) -> Outcome<Evidence> {
     let Session { pool, tenant, .. } = session;
     let definition = &version.definition;
@@ -57,7 +57,7 @@ pub(super) async fn read(
     let mut evidence = Evidence {
         case_names: definition.cases.clone(),
         drivers,
-        accepted_languages: accepted_languages(stored).cloned().collect(),
+        accepted_languages: accepted_languages(graded.iter().copied()).cloned().collect(),
         students: usize::try_from(students.judged).unwrap_or_default(),
         accepted_students: usize::try_from(students.accepted).unwrap_or_default(),
         models,

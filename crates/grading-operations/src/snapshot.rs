@@ -93,7 +93,7 @@ impl Context {
         Ok(Context {
             evidence: match &version {
                 Some(version) if !graded.is_empty() => {
-                    evidence::read(run.session, &run.key, version, verifier.finish(version).await?, &[]).await?
+                    evidence::read(run.session, &run.key, version, verifier.finish(version).await?, graded).await?
                 }
                 _ => Evidence::default(),
             },

@@ -136,6 +136,8 @@ async fn a_score_keeps_its_groups_without_its_submission_and_in_a_site_s_own_vie
         migrations::run(&database.stores.database_url).await.unwrap();
         let converted = database.row("select (group_results).* from counted_scores").await;
         assert_eq!(converted, r#"["a", "b"] {40,60} {0,7.5} {2}"#);
+        let old_columns = "select count(*) from pg_attribute where (attrelid, attname) = ('counted_scores'::regclass, 'group_scores')";
+        assert_eq!(database.row(old_columns).await == "1", has_view);
         if has_view {
             assert_eq!(database.row("select * from my_groups").await, groups);
         }

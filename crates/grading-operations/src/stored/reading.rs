@@ -130,15 +130,16 @@ pub async fn read(session: Session<'_>, key: &GradingKey, options: &ReadOptions)
             one.withheld = Some(Withheld::Unproven);
         }
     }
+    let own = Vec::from_iter(&graded);
     let mut evidence = match &version {
         Some(version) if graded.iter().any(Graded::is_current) => {
             let mut verifier = Verifier::new(session, &options.limits, &|_| ());
             if gradebook.is_none() && !options.confirms {
                 verifier = verifier.without_starting(version);
             }
-            evidence::read(session, key, version, verifier.finish(version).await?, &graded).await?
+            evidence::read(session, key, version, verifier.finish(version).await?, &own).await?
         }
-        Some(version) => evidence::read(session, key, version, Default::default(), &graded).await?,
+        Some(version) => evidence::read(session, key, version, Default::default(), &own).await?,
         None => Evidence::default(),
     };
     let version_id = version.as_ref().map(|version| version.id);

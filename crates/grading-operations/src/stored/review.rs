@@ -35,7 +35,7 @@ async fn decide(session: Session<'_>, key: &GradingKey) -> Outcome<Review> {
     let graded = class.results(&standings);
     let is_needed = graded.iter().any(Graded::is_current);
     let verified = if is_needed { verification::so_far(session, &version).await? } else { Default::default() };
-    let evidence = evidence::read(session, key, &version, verified, &graded).await?;
+    let evidence = evidence::read(session, key, &version, verified, &Vec::from_iter(&graded)).await?;
     let has_unchecked_driver = evidence.depends_on_other_submissions(&graded);
     let mut batches = class.batches(graded);
     proof::withhold(&mut batches, &evidence);

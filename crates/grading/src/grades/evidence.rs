@@ -65,8 +65,8 @@ impl Solution {
 }
 
 /// The language of each result that the current version has accepted.
-pub fn accepted_languages(graded: &[Graded]) -> impl Iterator<Item = &String> {
-    graded.iter().filter(|one| one.is_current() && one.is_accepted()).map(|one| &one.language)
+pub fn accepted_languages<'a>(graded: impl IntoIterator<Item = &'a Graded>) -> impl Iterator<Item = &'a String> {
+    graded.into_iter().filter(|one| one.is_current() && one.is_accepted()).map(|one| &one.language)
 }
 
 impl Evidence {
