@@ -65,7 +65,8 @@ async fn a_few_results_are_read_without_the_others() {
     let database = connect(&postgres.url()).await;
     database.batch_execute(&history()).await.unwrap();
     let mut log = PlanLog::start(&postgres, &database).await;
-    let (backend, pool) = (connect(&postgres.url()).await, pool(&postgres.url(), 1));
+    let backend = connect(&postgres.url()).await;
+    let pool = pool(&postgres.url(), 1);
 
     for (view, count) in [("best_scores_now", SMALL), ("balloons_now", SMALL), ("first_solves_now", 1)] {
         for kind in ["contest", "course"] {
@@ -156,7 +157,8 @@ async fn outdated_results_by_groups_take_no_json_and_no_statement_for_each_cell(
     let (postgres, database) = class().await;
     database.batch_execute("update submissions set group_scores = '\"reading this fails\"'").await.unwrap();
     let mut log = PlanLog::start(&postgres, &database).await;
-    let (backend, pool) = (connect(&postgres.url()).await, pool(&postgres.url(), 1));
+    let backend = connect(&postgres.url()).await;
+    let pool = pool(&postgres.url(), 1);
 
     let filter = ResultFilter { course_id: Some("class".to_owned()), ..ResultFilter::default() };
     let query = PageQuery { tenant: "judge", filter: &filter, after: "", limit: 1_000 };

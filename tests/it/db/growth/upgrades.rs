@@ -42,7 +42,8 @@ fn is_linear(small: Work, large: Work) -> bool {
 #[tokio::test]
 #[ignore = "slow"]
 async fn every_migration_since_0_12_is_linear() {
-    let (small, large) = (upgrade(SMALL).await, upgrade(LARGE).await);
+    let small = upgrade(SMALL).await;
+    let large = upgrade(LARGE).await;
     assert!(large.iter().any(|(_, work)| work.rows > LARGE && work.blocks > LARGE), "PostgreSQL logs no work");
     let found: Vec<String> = std::iter::zip(small, large)
         .filter(|((_, small), (_, large))| !is_linear(*small, *large))
